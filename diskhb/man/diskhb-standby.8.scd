@@ -28,12 +28,14 @@ Each event is one line of *journalctl -u diskhb-standby*. _services.md_ of the d
 
 # NODE ATTRIBUTES
 
-The unit asks diskhb(8) for the values of each started agent at the interval of its monitor, and more often during a fault. It takes the
+The unit asks diskhb(8) for the values of each started agent at the interval of its monitor, and at least every 2 s during a fault, or if a rule or *health* places resources by one. It takes the
 agent's parameters from the CIB. Of the sets of parameters that have a rule, it uses only those whose rule compares _#uname_ by _eq_ or _ne_.
 
 Pacemaker counts as idle when the CIB has not changed for 2 s, the DC says so, and messages pass between the nodes. If the CIB keeps changing for a minute,
-the last two suffice. If a rule or *health* makes Pacemaker act on the attributes, attrd collects those of all nodes for up to 2 s more, so that no resource
-moves to the node that is the first to write. _pacemaker.md_ of the documentation lists the values that do not wait.
+the last two suffice. A value by which resources are placed is dampened by attrd instead of the unit, so that those of all nodes arrive together,
+and no resource moves to the node that is the first to write. _pacemaker.md_ of the documentation lists the values that do not wait.
+
+Do not change a _prefix_ while the unit is stopped: the attributes with the former one would stay until Pacemaker restarts.
 
 A change that lasts for _dampen_, or for 5 s if that is shorter, goes to the journal with its MESSAGE_ID, whatever Pacemaker is doing.
 

@@ -74,7 +74,7 @@ Paths must be absolute. A change of _prefix_ restarts the agent. The other param
 
 *diskhb-cut-off*
 	1 if this node has lost its network, and another is better off; see _services.md_ of the documentation. Unset counts as 0.
-	It has no _dampen_. The value 1 is set even while the agent is stopped, and at once if a rule names one of these attributes.
+	It has no _dampen_. The value 1 is set even while the agent is stopped, and at once if a rule names it.
 
 *diskhb-on-ring*
 	1 if this node reaches at least one node over the ring only.

@@ -107,13 +107,16 @@ std::vector<std::string> command_of(agent_kind kind, const rules::value_map& par
     return words;
 }
 
-bool is_named_by_rule(const xml_node& cib, const rules::agent_in_cib& agent) {
+std::set<std::string> values_in_rules(const xml_node& cib, const rules::agent_in_cib& agent) {
     const auto used = cib.values(
         "/cib/configuration//rule/@score-attribute|/cib/configuration//expression/@attribute");
-    const auto names = attribute_names(agent.kind, agent.prefix);
-    return agent.has_health || std::ranges::any_of(names, [&](const auto& each) {
-               return std::ranges::count(used, each.second) != 0;
-           });
+    std::set<std::string> found;
+    for (const auto& [name, attribute] : attribute_names(agent.kind, agent.prefix)) {
+        if (std::ranges::count(used, attribute) != 0 || (name == "health" && agent.has_health)) {
+            found.insert(name);
+        }
+    }
+    return found;
 }
 
 void add_history(const xml_node& history, agent_resource& resource) {
@@ -156,7 +159,7 @@ std::optional<agent_resource> resource_of(const xml_node& primitive, std::uint32
     resource.agent.dampen = *dampen;
     resource.agent.has_health = kind == agent_kind::ring &&
                                 yes.contains(boost::to_lower_copy(value_of(parameters, "health")));
-    resource.agent.is_in_rules = is_named_by_rule(primitive, resource.agent);
+    resource.agent.in_rules = values_in_rules(primitive, resource.agent);
     resource.agent.written = written_attributes(primitive, node_id, kind, resource.agent.prefix);
     // Each instance of a unique clone has a number, and is probed on each node.
     for (const xml_node& history : primitive.all(

@@ -43,6 +43,12 @@ void drop_noise(value_map& reading, const agent_in_cib& agent) {
 
 bool is_gauge(const std::string& name) { return name == "behind-ms" || name == "latency-us"; }
 
+// attrd dampens such a value for all nodes together, or a resource would move to the node that is
+// the first to write. The policy dampens the others, since attrd may write when Pacemaker is busy.
+bool is_shared(const std::string& name, const agent_in_cib& agent) {
+    return agent.in_rules.contains(name) && !is_gauge(name) && name != "cut-off";
+}
+
 // A gauge may never come to rest, so it is enough that it stays on one side of its attribute.
 bool is_same_change(const std::string& name, const std::string& former, const std::string& value,
                     const agent_in_cib& agent) {
@@ -90,6 +96,9 @@ agent_decision attribute_policy::step(const agent_in_cib& agent, agent_situation
         *this = {};
         sent_ = std::move(sent);
     }
+    if (std::exchange(dampen_, agent.dampen) != agent.dampen) {
+        sent_.clear();  // attrd must learn the new one
+    }
     std::erase_if(sent_, [&](const auto& each) {
         return now >= each.second.at || value_of(agent.written, each.first) == each.second.value;
     });
@@ -97,7 +106,8 @@ agent_decision attribute_policy::step(const agent_in_cib& agent, agent_situation
     const time age = read_at_ ? now - *read_at_ : time::max();
     const bool is_degraded = seen_.contains("degraded") && seen_.at("degraded").value == "1";
     time interval = agent.interval.value_or(usual_interval);
-    interval = is_degraded ? std::min<time>(interval, gathering) : interval;
+    interval = is_degraded || !agent.in_rules.empty() ? std::min<time>(interval, short_interval)
+                                                      : interval;
     interval = now < watched_until_ ? std::min<time>(interval, changing_interval) : interval;
     for (const auto& [name, attribute] : attribute_names(agent.kind, agent.prefix)) {
         const auto value = wanted(name, agent, situation);
@@ -117,9 +127,7 @@ agent_decision attribute_policy::step(const agent_in_cib& agent, agent_situation
                 if (situation.is_idle && situation.is_active && age > reading_lasts) {
                     interval = time(0);
                 } else if (situation.is_idle) {
-                    // Otherwise a resource would move to the node that is the first to write.
-                    send(std::min<std::chrono::milliseconds>(
-                        agent.is_in_rules ? gathering : std::chrono::seconds(0), agent.dampen));
+                    send(is_shared(name, agent) ? agent.dampen : std::chrono::milliseconds(0));
                 }
                 break;
             case timing::when_steady:
@@ -155,19 +163,24 @@ attribute_policy::timing attribute_policy::timing_of(const std::string& name,
         if (sent->second.value == value) {
             return timing::never;
         }
-        if (is_alarm(name, sent->second.value)) {
+        if (is_alarm(name, sent->second.value) || is_shared(name, agent)) {
             return timing::now;  // takes it back while attrd still dampens it
         }
     }
     if (value == written) {
         return timing::never;
     }
-    if (is_alarm(name, value) || (name == "cut-off" && value == "1" && agent.is_in_rules)) {
+    if (is_alarm(name, value)) {
+        return timing::now;
+    }
+    // Each node would find Pacemaker idle at another time, although the storage is back for all.
+    const bool ends_alarm = is_alarm(name, written) && !value.empty();
+    if (agent.in_rules.contains(name) && (ends_alarm || (name == "cut-off" && value == "1"))) {
         return timing::now;
     }
     const bool is_first_and_sound =
         written.empty() && seen_.contains("degraded") && seen_.at("degraded").value == "0";
-    if (value.empty() || name == "cut-off" || is_first_and_sound ||
+    if (value.empty() || name == "cut-off" || is_first_and_sound || is_shared(name, agent) ||
         has_lasted(name, agent.dampen)) {
         return timing::when_idle;
     }

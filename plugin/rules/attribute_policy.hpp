@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <optional>
+#include <set>
 
 #include "plugin/rules/agent_values.hpp"
 
@@ -17,7 +18,7 @@ struct agent_in_cib {
     std::string prefix;
     std::chrono::milliseconds dampen{5000};
     bool has_health = false;
-    bool is_in_rules = false;  // the owner places resources by its attributes
+    std::set<std::string> in_rules{};  // the values by which the owner places resources
     std::optional<std::chrono::milliseconds> interval{};  // of its monitor, while that runs
     std::string result{};  // why the last monitor was degraded; empty if it was not
     value_map written{};   // its attributes, by the names of their values
@@ -47,8 +48,8 @@ class attribute_policy {
   public:
     using time = std::chrono::nanoseconds;
     static constexpr std::chrono::seconds usual_interval{10};
-    // All nodes must see the end of a fault within `gathering`.
-    static constexpr std::chrono::seconds gathering{2};
+    // During a fault, and for rules: all nodes must see a change within attrd's dampening.
+    static constexpr std::chrono::seconds short_interval{2};
     static constexpr std::chrono::seconds changing_interval{1};
     static constexpr std::chrono::seconds close_watch{5};
     static constexpr std::chrono::milliseconds reading_lasts{1500};
@@ -80,6 +81,7 @@ class attribute_policy {
     std::map<std::string, dated_value> sent_;  // to attrd, and until when it may be on its way
     value_map news_;                           // the values that the journal has been told
     std::optional<time> read_at_;
+    std::chrono::milliseconds dampen_{0};
     bool has_failed_ = false;
     time watched_until_{0};
 };

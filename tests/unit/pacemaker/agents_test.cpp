@@ -43,7 +43,7 @@ TEST(agent_resources, have_the_defaults_of_their_agents) {
     EXPECT_THAT(ring.command, ElementsAre("diskhb", "verdict", "--attributes"));
     EXPECT_EQ(ring.agent.dampen, 5s);
     EXPECT_EQ(ring.agent.written, (rules::value_map{{"spare", "0"}}));
-    EXPECT_FALSE(ring.agent.has_health || ring.agent.is_in_rules || ring.agent.interval);
+    EXPECT_FALSE(ring.agent.has_health || !ring.agent.in_rules.empty() || ring.agent.interval);
     const auto copy = agents_of(primitive("", "copy")).at(0);
     EXPECT_THAT(copy.command,
                 ElementsAre("diskhb", "copy", "status", "--attributes", "--behind-max=10"));
@@ -84,13 +84,13 @@ TEST(agent_resources, are_left_out_if_their_agent_would_refuse_them) {
     EXPECT_THAT(agents_of(primitive("", "other")), IsEmpty());
 }
 
-TEST(agent_resources, know_whether_a_rule_names_them) {
-    EXPECT_TRUE(agents_of(primitive(), "", "<rule><expression attribute='diskhb-cut-off'/></rule>")
-                    .at(0)
-                    .agent.is_in_rules);
-    EXPECT_FALSE(agents_of(primitive(), "", "<rule><expression attribute='#kind'/></rule>")
-                     .at(0)
-                     .agent.is_in_rules);
+TEST(agent_resources, know_which_values_place_resources) {
+    const auto ring =
+        agents_of(
+            primitive(set_of("health", "true")), "",
+            "<rule><expression attribute='diskhb-cut-off'/><expression attribute='#kind'/></rule>")
+            .at(0);
+    EXPECT_THAT(ring.agent.in_rules, ElementsAre("cut-off", "health"));
 }
 
 TEST(agent_resources, have_the_last_result_of_their_monitor) {

@@ -62,7 +62,7 @@ class node_attributes : public testing::Test {
     }
 
     attribute_policy policy;
-    agent_in_cib agent{agent_kind::ring, "diskhb", 5s, true, false, 10s};
+    agent_in_cib agent{agent_kind::ring, "diskhb", 5s, true, {}, 10s};
     agent_situation situation{.is_active = true, .is_idle = true};
     value_map values = values_in(sound_ring);
     std::map<std::string, std::pair<std::string, std::chrono::milliseconds>> in_attrd;
@@ -195,16 +195,37 @@ TEST_F(node_attributes, mark_a_node_at_once_only_for_a_rule) {
     situation = {.is_active = true, .is_cut_off = true};
     live(1s);
     EXPECT_THAT(writes, IsEmpty());
-    agent.is_in_rules = true;
+    agent.in_rules = {"cut-off"};
     live(100ms);
     EXPECT_THAT(writes, ElementsAre("diskhb-cut-off=1 after 0 ms"));
 }
 
 TEST_F(node_attributes, of_all_nodes_arrive_together_for_a_rule) {
-    agent.is_in_rules = true;
-    change("network=0");
+    agent.in_rules = {"network"};
+    values["network"] = values["peers"] = "0";
+    live(2500ms);
+    EXPECT_THAT(writes, ElementsAre("diskhb-network=0 after 5000 ms"));
     live(20s);
-    EXPECT_THAT(writes, ElementsAre("diskhb-network=0 after 2000 ms"));
+    EXPECT_EQ(writes.back(), "diskhb-peers=0 after 0 ms");
+}
+
+TEST_F(node_attributes, tell_the_return_of_storage_at_once_only_for_a_rule) {
+    situation.is_idle = false;
+    agent.written["storage"] = "0";
+    live(1min);
+    EXPECT_THAT(writes, IsEmpty());
+    agent.in_rules = {"storage"};
+    live(100ms);
+    EXPECT_THAT(writes, ElementsAre("diskhb-storage=1 after 5000 ms"));
+}
+
+TEST_F(node_attributes, follow_a_shorter_dampening) {
+    agent.dampen = 1h;
+    change("storage=0");
+    live(1min);
+    agent.dampen = 1s;
+    live(2s);
+    EXPECT_EQ(agent.written["storage"], "0");
 }
 
 TEST_F(node_attributes, lose_their_health_with_the_parameter) {
