@@ -31,6 +31,8 @@ detach() { # UNIT COMMAND...: returns when the end of this script's process grou
     setsid "AS_UNIT" $name "$@" >>/var/log/$name.log 2>&1 &
     echo $! >/run/$name.pid
     while session=$(cut -d' ' -f6 /proc/$!/stat 2>/dev/null) && [ $session != $! ]; do sleep 0.01; done
+    # systemd returns no sooner than the daemon runs, and the sandbox takes a while.
+    while [ -e /proc/$!/exe ] && grep -qsxE 'setsid|as_unit|setpriv' /proc/$!/comm; do sleep 0.02; done
 }
 start() {
     case $1 in
