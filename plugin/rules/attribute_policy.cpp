@@ -104,11 +104,7 @@ agent_decision attribute_policy::step(const agent_in_cib& agent, agent_situation
     });
     agent_decision decision;
     const time age = read_at_ ? now - *read_at_ : time::max();
-    const bool is_degraded = seen_.contains("degraded") && seen_.at("degraded").value == "1";
-    time interval = agent.interval.value_or(usual_interval);
-    interval = is_degraded || !agent.in_rules.empty() ? std::min<time>(interval, short_interval)
-                                                      : interval;
-    interval = now < watched_until_ ? std::min<time>(interval, changing_interval) : interval;
+    time interval = interval_of(agent, now);
     for (const auto& [name, attribute] : attribute_names(agent.kind, agent.prefix)) {
         const auto value = wanted(name, agent, situation);
         const auto send = [&, name = name, attribute = attribute](std::chrono::milliseconds delay) {
@@ -138,6 +134,15 @@ agent_decision attribute_policy::step(const agent_in_cib& agent, agent_situation
     decision.needs_reading = situation.is_active && age >= interval;
     decide_result(agent, situation.is_idle, decision);
     return decision;
+}
+
+attribute_policy::time attribute_policy::interval_of(const agent_in_cib& agent, time now) const {
+    const time usual = agent.interval.value_or(usual_interval);
+    if (now < watched_until_) {
+        return std::min<time>(usual, changing_interval);
+    }
+    const bool is_degraded = seen_.contains("degraded") && seen_.at("degraded").value == "1";
+    return is_degraded || !agent.in_rules.empty() ? std::min<time>(usual, short_interval) : usual;
 }
 
 std::string attribute_policy::wanted(const std::string& name, const agent_in_cib& agent,

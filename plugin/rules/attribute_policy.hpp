@@ -70,6 +70,7 @@ class attribute_policy {
     };
     enum class timing { never, now, when_idle, when_steady };
 
+    time interval_of(const agent_in_cib& agent, time now) const;
     std::string wanted(const std::string& name, const agent_in_cib& agent,
                        agent_situation situation) const;
     timing timing_of(const std::string& name, const std::string& value,
