@@ -128,6 +128,12 @@ gather() {
         refuse "$OCF_ERR_GENERIC" "$DISKHB has printed nothing that tells the state: reinstall the package diskhb"
 }
 
+# The steps of one monitor or reload share one answer.
+VALUES=
+gather_once() {
+    [ -n "$VALUES" ] || gather
+}
+
 # look_up NAME LINES: sets FOUND to the value of NAME. An idle monitor should start few processes.
 look_up() {
     FOUND=$NEWLINE$2$NEWLINE$1=
@@ -184,9 +190,9 @@ check_running() {
 agent_monitor() {
     check_running
     # Only diskhb can refuse the parameters that a probe brings.
-    ! is_pacemakers_probe || gather
+    ! is_pacemakers_probe || gather_once
     if ! { is_called_by_pacemaker && read -r monitor_reason 2>/dev/null <"$RESULT"; }; then
-        gather
+        gather_once
         monitor_reason=
         ! is degraded 1 || monitor_reason=$(value_of reason | grep . || echo degraded)
     fi
@@ -219,7 +225,7 @@ run_agent() { # ACTION
             case $1 in
                 start) agent_start ;;
                 monitor) agent_monitor ;;
-                reload-agent) check_running && gather ;;
+                reload-agent) check_running && gather_once ;;
                 validate-all) check_installed ;;
             esac
             ;;
