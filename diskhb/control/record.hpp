@@ -53,6 +53,9 @@ using members_of = boost::describe::describe_members<Record, boost::describe::mo
                                                                  boost::describe::mod_inherited>;
 template <class Value>
 inline constexpr bool is_record = boost::describe::has_describe_members<Value>::value;
+// An enum that is described by BOOST_DESCRIBE_ENUM is written as the name of its value.
+template <class Value>
+inline constexpr bool is_word = boost::describe::has_describe_enumerators<Value>::value;
 
 template <template <class...> class Kind, class Value>
 inline constexpr bool is_kind = false;
@@ -106,6 +109,8 @@ json as_json(const Value& value) {
         return object;
     } else if constexpr (std::is_same_v<Value, wide_number>) {
         return value.value;
+    } else if constexpr (is_word<Value>) {
+        return boost::describe::enum_to_string(value, "unknown");
     } else if constexpr (is_kind<nullable, Value>) {
         return value ? as_json(*value) : json();
     } else if constexpr (is_named<Value>) {
@@ -217,6 +222,9 @@ bool read_json(const json& from, Value& to) {
         return read_named(from, to);
     } else if constexpr (is_kind<std::vector, Value>) {
         return read_list(from, to);
+    } else if constexpr (is_word<Value>) {
+        return from.is_string() &&
+               boost::describe::enum_from_string(from.get_ref<const std::string&>().c_str(), to);
     } else if constexpr (std::is_same_v<Value, bool>) {
         return from.is_boolean() && (to = from.get<bool>(), true);
     } else if constexpr (std::is_integral_v<Value>) {

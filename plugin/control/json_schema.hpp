@@ -71,7 +71,7 @@ json schema_of() {
     } else if constexpr (std::is_floating_point_v<Value>) {
         return {{"type", "number"}};
     } else {
-        static_assert(std::is_same_v<Value, std::string>);
+        static_assert(std::is_same_v<Value, std::string> || is_word<Value>);
         return {{"type", "string"}};
     }
 }

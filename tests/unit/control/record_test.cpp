@@ -37,6 +37,20 @@ whole read(const char* text) {
     return record;
 }
 
+enum class colour { unknown, red };
+BOOST_DESCRIBE_ENUM(colour, unknown, red)
+
+TEST(record, has_an_enum_as_its_name_and_ignores_a_name_from_a_later_version) {
+    EXPECT_EQ(as_json(colour::red), "red");
+    EXPECT_EQ(schema_of<colour>()["type"], "string");
+    auto value = colour::unknown;
+    EXPECT_FALSE(read_json(json("blue"), value));
+    EXPECT_FALSE(read_json(json(1), value));
+    EXPECT_EQ(value, colour::unknown);
+    EXPECT_TRUE(read_json(json("red"), value));
+    EXPECT_EQ(value, colour::red);
+}
+
 TEST(record, is_written_in_the_order_of_its_members) {
     whole record;
     EXPECT_EQ(as_json(record).dump(),
