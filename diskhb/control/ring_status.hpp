@@ -259,13 +259,10 @@ struct services_status {
     std::optional<bool> closes{};  // the ring, in a split that may harm a client
     // Why this node could not show in a split that it reaches its clients; usually empty.
     std::optional<std::string> no_evidence{};
-    std::optional<std::int64_t> stop_deadline_s{};  // in force
-    std::optional<std::int64_t> cut_off_after_s{};  // missing if that key is not set
 };
 BOOST_DESCRIBE_STRUCT(services_status, (),
                       (rule, has_clients, reason, would_move, gives_up, has_standby_process,
-                       has_ha_guests, has_time_limit, returns_in_s, closes, no_evidence,
-                       stop_deadline_s, cut_off_after_s))
+                       has_ha_guests, has_time_limit, returns_in_s, closes, no_evidence))
 
 struct paths_status {
     bool avoid_faulty_network = false;

@@ -46,10 +46,6 @@ control::services_status services_report(const path_config& config, const path_d
     if (own.use.users != net::port_users::unknown) {
         status.has_clients = own.use.users == net::port_users::clients;
     }
-    status.stop_deadline_s = settings.stop_deadline.count();
-    if (settings.cut_off_after) {
-        status.cut_off_after_s = settings.cut_off_after->count();
-    }
     if (own.summary.has_lost_other_network) {
         status.reason += ", which has failed";
     }
