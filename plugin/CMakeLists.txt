@@ -20,7 +20,7 @@ target_link_libraries(diskhb_cli PUBLIC diskhb_tools)
 
 # The largest targets come first, so that no processor idles at the end of the build.
 foreach(part cli ringd quorumd copyd control net corosync config host daemon text volume rules model
-        health group facts watch drill setup)
+        history health group facts watch drill setup)
     add_subdirectory(${part})
 endforeach()
 if(DISKHB_WITH_PACEMAKER)

@@ -15,8 +15,8 @@ inline constexpr std::chrono::milliseconds ping_timeout_max{10000};
 inline constexpr std::chrono::milliseconds copy_timeout_max{600000};
 inline constexpr std::chrono::milliseconds copy_timeout_default{10000};
 
-// diskhb-copyd(8) accepts all of these verbs except ping and services.
-enum class request_verb { invalid, status, ping, version, copy, services };
+// diskhb-copyd(8) accepts all of these verbs except ping, services and episodes.
+enum class request_verb { invalid, status, ping, version, copy, services, episodes };
 
 struct control_request {
     request_verb verb = request_verb::invalid;

@@ -233,6 +233,7 @@ void copy_daemon::handle_request(const std::string& line,
             return;
         case control::request_verb::ping:
         case control::request_verb::services:
+        case control::request_verb::episodes:
         case control::request_verb::invalid:
             break;
     }

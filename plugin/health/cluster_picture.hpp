@@ -4,6 +4,7 @@
 #pragma once
 
 #include "control/ring_status.hpp"
+#include "plugin/control/episode.hpp"
 #include "plugin/control/finding.hpp"
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/control/setup_output.hpp"
@@ -32,7 +33,8 @@ struct cluster_picture {
     bool is_unfinished = false;         // a set-up or a removal
     bool wants_vote = false;            // corosync.conf has our quorum device
 
-    std::vector<unsigned> unloaded_rings;  // their links, which Corosync lacks on this node
+    std::vector<unsigned> unloaded_rings;       // their links, which Corosync lacks on this node
+    std::vector<control::node_record> records;  // of the nodes that have told theirs
 
     std::string name(std::uint32_t node_id) const { return watch::name_of_node(node_id, names); }
     answer disk_vote(std::uint32_t node_id) const;

@@ -521,6 +521,7 @@ void ring_daemon::handle_request(const std::string& line,
         case control::request_verb::services:
             answer(paths_->manager().answer(line));
             return;
+        case control::request_verb::episodes:
         case control::request_verb::invalid:
             break;
     }
