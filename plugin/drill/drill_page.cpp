@@ -44,8 +44,19 @@ void add_drill_verdict(html_page& page, const control::drill_output& output,
     }
 }
 
-void add_drill_figures(html_page& page, const control::drill_result_output& result) {
-    page.add_key_figures({{"Cut detected after", detection_text(result.detected_ms)},
+// A cut that lets knet's pings pass is never detected, since the link stays up.
+page_facts::value_type first_figure(const control::drill_result_output& result, bool spares_pings) {
+    if (spares_pings) {
+        return {"Packets duplicated to the ring",
+                result.packets_copied ? std::to_string(*result.packets_copied) : "not known"};
+    }
+    return {"Cut detected after",
+            result.detected_ms ? detection_text(result.detected_ms) : "never"};
+}
+
+void add_drill_figures(html_page& page, const control::drill_result_output& result,
+                       bool spares_pings) {
+    page.add_key_figures({first_figure(result, spares_pings),
                           {"Longest gap", whole_us_text(result.longest_gap_us)},
                           {"Messages delivered", std::to_string(result.delivered)},
                           {"Messages lost", std::to_string(result.lost)}});
@@ -59,7 +70,8 @@ void add_drill_figures(html_page& page, const control::drill_result_output& resu
     }
 }
 
-void add_node_latencies(html_page& page, const std::vector<control::drill_node>& nodes) {
+void add_node_latencies(html_page& page, const std::vector<control::drill_node>& nodes,
+                        bool spares_pings) {
     std::vector<page_row> rows{{"Sender", "Count", "Median", "99 %", "Slowest"}};
     for (const auto& node : nodes) {
         for (auto [part, times] : node.latency) {
@@ -73,11 +85,13 @@ void add_node_latencies(html_page& page, const std::vector<control::drill_node>&
     }
     page.add_table(rows);
     page.add_paragraph(
-        "Switching lasts from the cut until shortly after its detection. Messages wait during that "
-        "time, and the limit for the ring does not apply to them.");
+        fmt::format("Switching lasts from the cut until shortly after {}. Messages wait during "
+                    "that time, and the limit for the ring does not apply to them.",
+                    spares_pings ? "it" : "its detection"));
 }
 
-void add_node_results(html_page& page, const std::vector<control::drill_node>& nodes) {
+void add_node_results(html_page& page, const std::vector<control::drill_node>& nodes,
+                      bool spares_pings) {
     std::vector<page_row> times{
         {"Node", "Cut detected after", "Return detected after", "Longest gap"}};
     std::vector<page_row> counts{
@@ -92,6 +106,11 @@ void add_node_results(html_page& page, const std::vector<control::drill_node>& n
         counts.push_back({node.name, std::to_string(lost), std::to_string(node.quorum_losses),
                           std::to_string(node.membership_changes),
                           std::to_string(node.ring_losses)});
+    }
+    if (spares_pings) {
+        for (page_row& row : times) {
+            row = {row.front(), row.back()};
+        }
     }
     page.add_heading("What each node reported");
     page.add_table(times);
@@ -201,8 +220,9 @@ std::string drill_page(const drill_record& record, const page_origin& origin,
     add_drill_verdict(page, record.output, problem.empty() ? record.problem : problem);
     const auto& result = record.output.result;
     const bool has_reports = result && !result->nodes.empty();
+    const bool spares_pings = record.trace && record.trace->plan().spares_pings;
     if (has_reports) {
-        add_drill_figures(page, *result);
+        add_drill_figures(page, *result, spares_pings);
     }
     if (record.trace) {
         page.add_heading("Time-line");
@@ -210,8 +230,8 @@ std::string drill_page(const drill_record& record, const page_origin& origin,
         page.add_heading("Latency before, during and after the cut");
         page.add_chart(record.trace->latencies());
         if (has_reports) {
-            add_node_latencies(page, result->nodes);
-            add_node_results(page, result->nodes);
+            add_node_latencies(page, result->nodes, spares_pings);
+            add_node_results(page, result->nodes, spares_pings);
         }
         page.add_heading("Events");
         page.add_entries(record.trace->events());

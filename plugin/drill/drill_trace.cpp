@@ -67,7 +67,8 @@ void drill_trace::on_state(const watch::interconnect_state& state, steady_time n
         return;
     }
     auto runs_on = state.runs_on;
-    if (plan_.spares_pings && cut_s_ && !restored_s_ && runs_on == watch::carrier::network) {
+    const bool passes_only_pings = plan_.spares_pings && cut_s_ && !restored_s_;
+    if (passes_only_pings && runs_on == watch::carrier::network) {
         runs_on = watch::carrier::ring;
     }
     extend_lane("Cluster runs on", tone_of(runs_on), watch::name_of(runs_on));
@@ -78,9 +79,14 @@ void drill_trace::on_state(const watch::interconnect_state& state, steady_time n
     for (const auto& [link, is_up] : {std::pair("Network", &watch::node_view::on_network),
                                       std::pair("Ring", &watch::node_view::on_ring)}) {
         for (const auto& node : state.others) {
-            extend_lane(
-                fmt::format("{} to {}", link, watch::name_of_node(node.node_id, plan_.names)),
-                node.*is_up ? tone::good : tone::bad, node.*is_up ? "up" : "down");
+            const auto title =
+                fmt::format("{} to {}", link, watch::name_of_node(node.node_id, plan_.names));
+            if (node.*is_up && passes_only_pings && is_up == &watch::node_view::on_network) {
+                extend_lane(title, tone::bad, "cut");
+            } else {
+                extend_lane(title, node.*is_up ? tone::good : tone::bad,
+                            node.*is_up ? "up" : "down");
+            }
         }
     }
 }
@@ -126,9 +132,13 @@ chart_axis drill_trace::axis() const {
 lane_chart drill_trace::time_line() const {
     lane_chart chart{
         fmt::format(
-            "As seen from {}. A link counts as up until Corosync detects its loss. A block in "
-            "a row of messages is a gap: no message arrived for {} or more.",
-            watch::name_of_node(node_id_, plan_.names), latency_text(gap_min_s() * 1e6)),
+            "As seen from {}. {} A block in a row of messages is a gap: no message arrived for {} "
+            "or more.",
+            watch::name_of_node(node_id_, plan_.names),
+            plan_.spares_pings
+                ? "The cut drops Corosync's messages, but not the pings that keep its link up."
+                : "A link counts as up until Corosync detects its loss.",
+            latency_text(gap_min_s() * 1e6)),
         axis(), lanes_};
     if (!cut_s_) {
         chart.caption += " No cut of the network was recorded.";

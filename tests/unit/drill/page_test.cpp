@@ -106,6 +106,25 @@ TEST_F(drill_page_test, shows_only_a_cut_that_happened) {
     EXPECT_THAT(html(), HasSubstr(R"(class="band" x="25.00%" width="50.00%")"));
 }
 
+TEST_F(drill_page_test, has_no_empty_figure_and_no_sound_network_if_the_cut_spares_pings) {
+    auto plan = record_.trace->plan();
+    plan.spares_pings = true;
+    record_.trace.emplace(plan, state_, at(0));
+    for (const auto& [is_cut, ms] : {std::pair(true, 1000), std::pair(false, 3000)}) {
+        record_.trace->on_cut(is_cut, at(ms));
+        record_.trace->on_state(state_, at(ms));
+    }
+    record_.trace->on_state(state_, at(4000));
+    auto& result = record_.output.result.emplace();
+    result.nodes.emplace_back();
+    result.packets_copied = 4711;
+    EXPECT_EQ(lane("Network to n2"), "0-1 up;1-3 cut;3-4 up;");
+    EXPECT_EQ(lane("Ring to n2"), "0-4 up;");
+    EXPECT_THAT(html(), HasSubstr(">4711<"));
+    EXPECT_THAT(html(), Not(HasSubstr("detected after")));
+    EXPECT_THAT(html(), Not(HasSubstr(">-<")));
+}
+
 TEST_F(drill_page_test, names_each_outcome_and_escapes_all_text) {
     record_.facts.conf.totem.cluster_name = hostile;
     record_.facts.setup = {{finding::severity::advice, hostile}};
