@@ -63,13 +63,14 @@ std::string price_of_standby(const plan_facts& input, const ringd::path_rules& r
     const net::network_use& use = input.host.network_use;
     const bool can_fence = property_against_stonith(input.pacemaker.cib).empty();
     return fmt::format(
-        "After {:.1f} s without network, a node goes into standby{}. If it is not empty {} s "
-        "later, it {}. Services return up to about {:.0f} s later than without diskhb "
-        "(stop_deadline_s + {} + 2 s), plus any start that is running. Where the standby cannot "
-        "act, the ring closes.",
-        seconds_of(rules.cut_off_wait()),
-        use.users == net::port_users::nodes_alone ? "" : ", since " + use.reason,
-        rules.stop_deadline.count(),
+        "{}A node that loses the network of its clients goes into standby after {:.1f} s. If its "
+        "resources take over {} s to stop, it {}. A failover then takes up to about {:.0f} s "
+        "longer than today (stop_deadline_s + {} + 2 s), plus any start that is running. Where "
+        "the standby cannot act, the ring closes, and the cluster fails over as it does today.",
+        use.users == net::port_users::clients
+            ? fmt::format("Clients use Corosync's network, since {}. ", use.reason)
+            : "",
+        seconds_of(rules.cut_off_wait()), rules.stop_deadline.count(),
         can_fence ? "is fenced" : "leaves, which risks the same split brain as without diskhb",
         seconds_of(rules.stop_deadline + rules.cut_off_wait()) + 2,
         rules.cut_off_after ? "cut_off_after_s" : "token + consensus");
@@ -78,16 +79,16 @@ std::string price_of_standby(const plan_facts& input, const ringd::path_rules& r
 word_list price_of_closing(const plan_facts& input, const ringd::path_rules& rules) {
     const double wait_s = seconds_of(rules.token + rules.consensus);
     word_list price{
-        input.master
-            ? "In a split, the ring stays open only with evidence that HA guests are served."
-            : "In a split, the ring stays open only with evidence that clients are served.",
-        input.master ? "Otherwise it closes within 2 s, and the watchdog acts as without diskhb."
-                     : "Otherwise it closes within 2 s, and the cluster acts as without diskhb.",
-        fmt::format("After a loss that all share, it waits up to {:.1f} s after the latest port.",
+        fmt::format("If the network fails but clients still reach {}, nothing moves.",
+                    input.master ? "the HA guests" : "the services"),
+        fmt::format("If not, or in doubt, the ring closes within 2 s, and {} acts as today.",
+                    input.master ? "the watchdog" : "Pacemaker"),
+        fmt::format("After a reboot of the switch, the ring waits {:.1f} s for each further port.",
                     wait_s),
-        fmt::format("Such a late close may cost that wait, {:.1f} s again, and a stop.", wait_s)};
+        fmt::format("A later port delays the failover by that wait, {:.1f} s again, and a stop.",
+                    wait_s)};
     if (rules.arbiter == ringd::quorum_arbiter::disk && rules.all_votes() % 2 == 0) {
-        price.emplace_back("Halves that diskhb cannot rank stay joined.");
+        price.emplace_back("If diskhb cannot tell which half the clients reach, both stay joined.");
     }
     return price;
 }
@@ -173,8 +174,8 @@ void describe_services(const plan_facts& input, const ringd::path_rules& rules, 
             fmt::join(nodes_that_may_refuse(input, name_of(ringd::service_rule::close)), ", ")));
     } else if (rules.services == ringd::service_rule::unset && !rules.on_ring_most &&
                plan.new_conf != input.conf_text && is_first_setup(input)) {
-        plan.notes.emplace_back(
-            "a node without network keeps its services; see max_on_ring_s in diskhb.toml(5)");
+        plan.price.emplace_back(
+            "If the network fails, no node leaves, and services stay (see max_on_ring_s).");
     }
     if (input.pacemaker.runs && !input.wish.is_repair() && !input.wish.without_agents &&
         does_without_agents(input)) {

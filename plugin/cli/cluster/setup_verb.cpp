@@ -194,12 +194,48 @@ void print_notes(const control::setup_output& output, const char* prefix) {
     }
 }
 
+control::setup_output answer_of(const remote_node& node) {
+    control::setup_output output;
+    control::read_json(control::json::parse(node.result.output, nullptr, false), output);
+    if (output.state.empty()) {
+        node.throw_if_failed();
+        throw setup_error(exit_failed,
+                          node.name + ": the answer over ssh is not that of diskhb setup");
+    }
+    output.error = output.error.empty() ? "" : node.name + ": " + output.error;
+    return output;
+}
+
+// In the order of corosync.conf. A node that ssh has not reached counts only if all must change.
+word_list changed_nodes(const plan_facts& input, const setup_plan& plan,
+                        const control::setup_output& output,
+                        const std::vector<remote_node>& others) {
+    const bool changes_all = output.needs_all || (output.corosync_conf && !input.wish.remove);
+    word_list names;
+    for (const auto& node : input.conf.nodes) {
+        const auto other = std::ranges::find(others, node.node_id, &remote_node::node_id);
+        const bool changes = input.node && node.node_id == input.node->node_id
+                                 ? plan.changes_anything()
+                                 : other != others.end() && answer_of(*other).changed;
+        if (output.changed && (changes || changes_all)) {
+            names.push_back(watch::name_of_node(node.node_id, {{node.node_id, node.name}}));
+        }
+    }
+    return names;
+}
+
 // All is a comment but the last line, so that a shell can read the plan.
 void print_plan(const setup_command& command, const plan_facts& input,
-                const control::setup_output& output, const word_list& ssh_notes) {
+                const control::setup_output& output, const word_list& nodes,
+                const word_list& ssh_notes) {
     print_lines(output.error.empty() ? word_list()
                                      : word_list{"Do not run these steps now: " + output.error},
                 "# ");
+    if (!nodes.empty()) {
+        print_lines({fmt::format("This plan changes {}. Without --apply, nothing is changed.",
+                                 fmt::join(nodes, ", "))},
+                    "# ");
+    }
     print_lines(output.changed ? output.price : word_list{"There is nothing to change."}, "# ");
     print_notes(output, "# ! ");
     print_lines(command.is_repair() && !output.changed ? how_to_add_node(input) : word_list(),
@@ -221,18 +257,6 @@ void print_plan(const setup_command& command, const plan_facts& input,
                    : command.local ? " --local"
                                    : "");
     }
-}
-
-control::setup_output answer_of(const remote_node& node) {
-    control::setup_output output;
-    control::read_json(control::json::parse(node.result.output, nullptr, false), output);
-    if (output.state.empty()) {
-        node.throw_if_failed();
-        throw setup_error(exit_failed,
-                          node.name + ": the answer over ssh is not that of diskhb setup");
-    }
-    output.error = output.error.empty() ? "" : node.name + ": " + output.error;
-    return output;
 }
 
 // Has each node that ssh reaches make its plan, and adds it to `own`. Returns these nodes.
@@ -414,7 +438,9 @@ int run_setup(setup_command command) {
         const auto others = plan_on_others(command, input, plan, output, ssh_notes);
         if (!command.apply) {
             output.waiting_for = output.changed ? output.waiting_for : word_list();
-            command.json ? print_output(output) : print_plan(command, input, output, ssh_notes);
+            command.json ? print_output(output)
+                         : print_plan(command, input, output,
+                                      changed_nodes(input, plan, output, others), ssh_notes);
         }
         refuse_failed_plan(command, output);
         if (!command.apply) {
