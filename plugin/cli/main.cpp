@@ -26,7 +26,7 @@ int after_output(int exit_code) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    CLI::App app("Manage diskhb: a Corosync link and a quorum device on shared block volumes.",
+    CLI::App app("A disk heartbeat for Corosync: a second link through a shared block volume.",
                  "diskhb");
     app.formatter(std::make_shared<diskhb::cli::help_format>());
     app.require_subcommand(0, 1);

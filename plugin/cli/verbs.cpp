@@ -20,8 +20,9 @@ std::vector<verb> add_verbs(CLI::App& app) {
     add_group("For the quorum device, and for two sites", {add_quorum, add_copy});
     app.footer(
         "Example:\n"
-        "    diskhb setup --volume /dev/disk/by-id/LUN --apply\n"
-        "    diskhb drill\n"
+        "    diskhb setup --volume /dev/disk/by-id/LUN           # prints the plan\n"
+        "    diskhb setup --volume /dev/disk/by-id/LUN --apply   # formats the LUN\n"
+        "    diskhb drill                                        # tests the ring\n"
         "    diskhb status");
     return all;
 }

@@ -521,6 +521,23 @@ void add_volume_options(CLI::App& command, setup_command& options) {
                        "a volume of its own for the quorum disk");
 }
 
+// The few options that most set-ups need stay in the first group of --help.
+void group_options(CLI::App& command) {
+    const std::pair<const char*, word_list> groups[] = {
+        {"For a quorum disk, and for two sites",
+         {"--copy-to", "--receive", "--quorum-volume", "--quorum"}},
+        {"For what a lost network does",
+         {"--no-agents", "--no-standby", "--standby", "--no-peers", "--no-relay"}},
+        {"Rarely needed",
+         {"--keep-timers", "--local", "--json", "--interface", "--link", "--network", "--seconds",
+          "--corosync", "--config", "--socket", "--pcs", "--crm", "--check"}}};
+    for (const auto& [title, names] : groups) {
+        for (const auto& name : names) {
+            command.get_option(name)->group(title);
+        }
+    }
+}
+
 }  // namespace
 
 verb add_setup(CLI::App& app) {
@@ -570,6 +587,12 @@ verb add_setup(CLI::App& app) {
     remove->excludes("--check", "--copy-to", "--receive", "--quorum-volume", "--interface",
                      "--link", "--network", "--quorum", "--no-agents", "--no-peers", "--relay",
                      "--no-relay", "--standby", "--no-standby");
+    group_options(*command);
+    command->footer(
+        "Example:\n"
+        "    diskhb setup --volume /dev/disk/by-id/LUN           # prints the plan\n"
+        "    diskhb setup --volume /dev/disk/by-id/LUN --apply   # formats the LUN\n"
+        "    diskhb setup --remove --all --apply                 # takes diskhb out again");
     return {command, [options] { return run_setup(*options); }};
 }
 

@@ -15,6 +15,22 @@ class help_format : public CLI::Formatter {
         return entry("", app->get_description(), 0);
     }
 
+    // A footer is an example, which a newcomer needs before the lists.
+    std::string make_usage(const CLI::App* app, std::string name) const override {
+        const std::string footer = app->get_footer();
+        return Formatter::make_usage(app, std::move(name)) +
+               (footer.empty() ? "" : "\n" + footer + "\n");
+    }
+
+    std::string make_footer(const CLI::App*) const override { return {}; }
+
+    std::string make_help(const CLI::App* app, std::string name,
+                          CLI::AppFormatMode mode) const override {
+        // CLI11 puts two empty lines between groups of options.
+        return CLI::detail::find_and_replace(Formatter::make_help(app, std::move(name), mode),
+                                             "\n\n\n", "\n\n");
+    }
+
     std::string make_subcommand(const CLI::App* verb) const override {
         return entry("  " + verb->get_name(), verb->get_description(), verb_column);
     }
