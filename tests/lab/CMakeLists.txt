@@ -299,7 +299,8 @@ foreach(line standby kill-corosync-passive-full)
 endforeach()
 add_lab_test(situations 9000 ../situations)
 add_lab_test(situations_judge 60 situations/test_judgement.py)
-side_by_side(WAITS situations_judge)
+add_lab_test(situations_story_judge 60 situations/test_story_judgement.py)
+side_by_side(WAITS situations_judge situations_story_judge)
 long_run_only(situations)
 
 # Random stories: four short seeds (the even ones as installed), new ones, and proof that they can fail.
@@ -522,7 +523,8 @@ tests_need("root ${DISKHB_CLUSTER} sshd ssh" lab.setup_plain)
 
 # The cluster tests that guard the law, by the part of CI that has them (tests/README.md).
 set(law situation_hanging situation_relay services_standby setup_guests relay_firewall relay_second-nic
-    situation_standby situation_kill-corosync-passive-full quorum_corosync_crash situations_judge stories_planted_apply)
+    situation_standby situation_kill-corosync-passive-full quorum_corosync_crash situations_judge
+    situations_story_judge stories_planted_apply)
 set(ring
     cuts_3_nodes node_death volume_replaced daemon io_errors refused_requests story_29 story_92
     faults_stutter faults_large copies_told copies_slow-link guest channel seal_packets
@@ -538,7 +540,8 @@ foreach(part law ring quorum tools)
     slow_tests(${part} ${${part}})
 endforeach()
 # The lab can see a breach, and cleans up.
-set(harness quorum_split_control without_ring quorum_verdict judging faults_judging stories_rules stories_judge situations_judge cleanup)
+set(harness quorum_split_control without_ring quorum_verdict judging faults_judging stories_rules stories_judge situations_judge
+    situations_story_judge cleanup)
 list(TRANSFORM harness PREPEND lab.)
 set_property(TEST ${harness} APPEND PROPERTY LABELS harness)
 set(DISKHB_SLOW_PROGRAMS channel_stream cmap_probe PARENT_SCOPE)

@@ -8,8 +8,8 @@ Needs root and a build (tests/build release; DISKHB_BUILD names another).
     tests/situations --planned                        its planned work and its crashes
     tests/situations --seed 1 --count 30              drawn lines; with --fixed, besides the fixed set
 
-Exit code: 0 if no line is worse, and each keeps the lead that its key `must` names; 99 after a breach of the law; 1 if a line
-fails otherwise, or cannot be played; 2 for wrong arguments; 77 without root; 130 if it is interrupted before any of that.
+Exit code: 0 if no line is worse, and each keeps the lead that its key `must` names and is told rightly; 99 after a breach of the law;
+1 if a line fails otherwise, or cannot be played; 2 for wrong arguments; 77 without root; 130 if it is interrupted before any of that.
 """
 import argparse
 import collections
@@ -28,12 +28,13 @@ from concurrent.futures import ThreadPoolExecutor, as_completed
 import law
 from fault_lab import UPGRADE_BUILD
 from hosts import HOSTS
-from judgement import Verdict, judge, lost_lead, second_control
+from judgement import Verdict, counterpart, judge, lost_lead, second_control
 from lab import SOURCE, build_dir
 from players import Players
 from sandbox import LabError
 from sensors import HOST_FAULTS
 from situation import DATABASES, draw, fixed, parse
+from story_judgement import untold
 from table import print_table
 
 PAF = "/usr/lib/ocf/resource.d/heartbeat/pgsqlms"
@@ -47,6 +48,7 @@ class Line:
     verdict: Verdict | None = None  # None if a cluster has failed
     findings: list = dataclasses.field(default_factory=list)
     gains: list = dataclasses.field(default_factory=list)
+    untold: list = dataclasses.field(default_factory=list)  # in what the status or the history is wrong
     failure: str = ""
 
     @property
@@ -151,11 +153,12 @@ def judged(players, situation, ours, control):
     except LabError as error:
         return Line(situation, failure=str(error))
     line.verdict, line.findings, line.gains = judge(situation, line.ours, line.controls)
+    line.untold = untold(situation, line.ours, counterpart(situation, line.ours, line.controls).fault)
     return line
 
 
 def complaints(line):
-    return [*(each.text for each in line.findings), *filter(None, [line.lost_lead]), *line.failure.splitlines()[-1:]]
+    return [*(each.text for each in line.findings), *filter(None, [line.lost_lead]), *line.untold, *line.failure.splitlines()[-1:]]
 
 
 def cell(run):
@@ -176,13 +179,13 @@ def print_lines(lines, arguments):
           "A + marks a service that stays down, and a ! a node that is fenced. In brackets is the longest pause of a session.\n")
     print_table([["line", "control", "diskhb", "verdict", ""], *map(row, lines)])
     print("\n" + ", ".join(f"{sum(line.verdict is each for line in lines)} {each.value}" for each in Verdict))
-    for line in (each for each in lines if each.failure or each.findings or each.lost_lead):
+    for line in (each for each in lines if each.failure or each.findings or each.lost_lead or each.untold):
         name = line.situation.name
         print(f"\n{name}: {line.situation}")
         for finding in line.findings:
             print(f"  {'SLOW' if arguments.busy and not finding.is_breach else 'WRONG'}: {name}: {finding.text}")
-        if line.lost_lead:
-            print(f"  WRONG: {name}: {line.lost_lead}")
+        for text in filter(None, [line.lost_lead, *line.untold]):
+            print(f"  WRONG: {name}: {text}")
         print(f"  {name}: FAILED: a cluster could not be played\n{line.failure}" if line.failure else f"  logs: {line.ours.logs}")
         word = name if fixed().get(name) == line.situation else f"{name} {line.situation}"
         print("  again:", shlex.join(["tests/situations", word, *["--programs", arguments.programs] * bool(arguments.programs)]))
@@ -196,7 +199,7 @@ def exit_code(lines, is_busy):
     if breached := [line.situation.name for line in lines if line.breaches()]:
         print(f"{law.MARK}worse than the control: {', '.join(breached)}", file=sys.stderr)
         return law.EXIT_CODE
-    return int(any(line.failure or line.lost_lead or line.findings and not is_busy for line in lines))
+    return int(any(line.failure or line.lost_lead or line.untold or line.findings and not is_busy for line in lines))
 
 
 def main():

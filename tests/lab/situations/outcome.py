@@ -47,6 +47,15 @@ class Phase:
 
 
 @dataclass(frozen=True)
+class Story:
+    """What diskhb has told."""
+    began_at: float  # the fault, in time.time()
+    interfaces: list  # of the faulty node on the faulty network
+    first_lines: list  # of the status during the fault
+    histories: dict  # after the "repair" and the "failover": by node, the JSON of `diskhb history`
+
+
+@dataclass(frozen=True)
 class Run:
     fault: Phase  # with its repair
     failover: Phase  # afterwards, the active node dies
@@ -54,10 +63,12 @@ class Run:
     status_before: str | None = None  # the worst of all nodes; None without diskhb
     status_after: str | None = None  # the repair
     logs: str = ""
+    story: Story | None = None  # None without diskhb, or with an earlier release
 
     @classmethod
     def from_json(cls, data):
-        return cls(**{**data, **{name: Phase(**data[name]) for name in ("before", "fault", "failover")}})
+        story = data.get("story") and Story(**data["story"])
+        return cls(**{**data, "story": story, **{name: Phase(**data[name]) for name in ("before", "fault", "failover")}})
 
 
 def is_protected(status):

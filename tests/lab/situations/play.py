@@ -13,6 +13,7 @@ import time
 
 from blows import BLOWS, THEN, cable
 from crashes import crash, running_daemons
+from listener import Listener
 from measure import RESULT
 from observer import Observer
 from outcome import Phase, Run, is_protected
@@ -53,6 +54,7 @@ class Play:
         # ocf:pacemaker:ping takes 2 s, which Pacemaker adds to the interval.
         self.period_s = MONITOR_S + 2 * (self.situation.rule == "ping")
         self.sensor = Sensor(lab, self.victim)
+        self.listener = Listener(lab, self.victim)
         self.status_before = self.status_after = None
 
     def wait(self, seconds, is_done=lambda: False):
@@ -161,7 +163,7 @@ class Play:
     def fault_and_repair(self):
         self.report.step(f"the fault: {self.situation}")
         end = time.monotonic() + self.situation.seconds
-        with self.sensor.during_fault(), BLOWS[self.situation.fault](self.lab, self.victim, self.situation.on):
+        with self.listener.during_fault(), self.sensor.during_fault(), BLOWS[self.situation.fault](self.lab, self.victim, self.situation.on):
             self.wait(min(THEN_AFTER_S, end - time.monotonic()))
             with THEN[self.situation.then](self.lab, self.victim):
                 self.wait(end - time.monotonic())
@@ -251,11 +253,14 @@ def main():
                 play.await_moment()
             began = time.monotonic()
             fault = dataclasses.replace(play.planned_phase() if situation.is_planned else play.phase(play.fault_and_repair), sessions=sessions.end(began))
+            play.listener.read_history("repair")
             play.await_failover()
             has_successor = DATABASE not in fault.stuck and situation.next == "failover"
             failover = play.phase(play.failover, must_end_whole=False) if has_successor else Phase()
+            if has_successor:
+                play.listener.read_history("failover")
         logs = copy_logs(lab, name)
-        result = json.dumps(dataclasses.asdict(Run(fault, failover, before, play.status_before, play.status_after, logs)))
+        result = json.dumps(dataclasses.asdict(Run(fault, failover, before, play.status_before, play.status_after, logs, play.listener.story())))
         pathlib.Path(logs, "result.json").write_text(result)
         print(RESULT + result, flush=True)
 

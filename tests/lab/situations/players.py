@@ -21,8 +21,9 @@ from sandbox import LabError, user_folder
 HERE = pathlib.Path(__file__).parent
 KEPT = pathlib.Path(user_folder("diskhb-lab-controls"))
 # A change of these files cannot change what happens to a cluster.
-ONLY_JUDGING = ("bounds.py", "comparison.py", "judgement.py", "players.py", "fixed.txt", "README.md", "test_judgement.py")
-ONLY_WITH_DISKHB = ("sensors.py",)
+ONLY_JUDGING = ("bounds.py", "comparison.py", "judgement.py", "players.py", "story_judgement.py", "fixed.txt", "README.md", "test_judgement.py",
+                "test_story_judgement.py")
+ONLY_WITH_DISKHB = ("sensors.py", "listener.py")
 # The other files of lib/ only serve diskhb, or other tests.
 LIB_OF_CONTROLS = ("config.py", "lab.py", "node.py", "pacemaker.py", "sandbox.py")
 PACKAGES = ("corosync", "corosync-qdevice", "pacemaker", "resource-agents", "resource-agents-paf", "network-manager", "firewalld", "systemd",
