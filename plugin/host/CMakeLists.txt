@@ -6,5 +6,5 @@ target_sources(diskhb_common PRIVATE
     volume_check.cpp)
 target_sources(diskhb_tools PRIVATE
     daemon_status.cpp dlm.cpp key_maker.cpp last_drill.cpp pacemaker_answer.cpp
-    pacemaker_health.cpp remote.cpp)
+    pacemaker_health.cpp record_file.cpp remote.cpp state_file.cpp)
 target_compile_definitions(diskhb_tools PUBLIC DISKHB_LIBEXEC_DIR="${DISKHB_LIBEXEC_DIR}")
