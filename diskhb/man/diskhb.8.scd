@@ -719,15 +719,25 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 		remove a node that has stopped responding. Gone: Corosync has ended. Back: Corosync answers again, and the line shows
 		the current state. A Corosync that only answers late, because the host is busy or its clients send more than the
 		cluster can process, is not silent. Corosync is also reported as silent if /dev/shm is too full to connect.
+	_ring-closed_, _standby_, _fencing_
+		The ring to the named node is closed, that node is put into standby, or it is being fenced, at anyone's request.
+		The _reason_ is unserved (its clients cannot reach it), no_evidence, uncarried_subnet, time_limit, by_other,
+		deadline (its resources have not stopped), not_ours or unknown. Each node that knows of the action reports it, with
+		*--serve* only once, also if the watch is restarted.
+	_ring-closed-end_, _standby-end_, _fencing-end_
+		The _result_ is over (for a fencing: it has succeeded), failed, superseded (as by a fencing), or unknown if this
+		node has lost sight of the action for 30 s.
 
 	*--json*
-		Prints a line of JSON for each event: _event_, _time_, _time_ms_, _nodes_ (ids), _text_, and the new state: _node_,
+		Prints a line of JSON for each event: _event_, _time_, _time_ms_, _nodes_ (ids), _text_, for an action _reason_
+		and _result_, and the new state: _node_,
 		_corosync_ (running, silent, gone), _quorate_, _runs_on_ (network, both, ring, nothing), _members_, and _peers_ with
 		_member_, _on_network_ and _on_ring_ for each.
 
 	*--exec* _PROGRAM_
 		Runs the program, an absolute path, for each event, without a shell. The environment describes the
-		event: DISKHB_EVENT, DISKHB_EVENT_NODES (ids), DISKHB_EVENT_TEXT, DISKHB_EVENT_TIME, and the new state:
+		event: DISKHB_EVENT, DISKHB_EVENT_NODES (ids), DISKHB_EVENT_TEXT, DISKHB_EVENT_TIME, DISKHB_EVENT_REASON,
+		DISKHB_EVENT_RESULT, and the new state:
 		DISKHB_NODE, DISKHB_RUNS_ON, DISKHB_QUORATE (1 or 0), DISKHB_MEMBERS (ids), DISKHB_COROSYNC. Only one program runs
 		at a time, in the order of the events. It gets no input, and its output is discarded, except for the last line on
 		standard error if it fails. It never delays the watch: if more than 16 events wait, the oldest is dropped, and
@@ -740,7 +750,8 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 		Interval between two checks of Corosync's links, 20 to 400. Default 100.
 
 	*--serve*
-		Joins the process group _diskhb_: answers *status* and *check*, and takes part in drills that other nodes start. The
+		Keeps this node's record of outages, and joins the process group _diskhb_: answers *status*, *check* and *history*,
+		and takes part in drills that other nodes start. The
 		unit diskhb-watch.service uses this option; add further options in _/etc/default/diskhb-watch_.
 
 	*--no-cut*
@@ -925,7 +936,7 @@ _/run/diskhb/diskhb-quorumd.sock_
 	The control socket of diskhb-quorumd.
 
 _/run/diskhb/diskhb-watch.sock_
-	The socket on which *watch --serve* tells *metrics* whether the cluster is protected.
+	The socket on which *watch --serve* tells *metrics* whether the cluster is protected, and the commands this node's record.
 
 _/etc/diskhb/key_
 	The keys of sealed volumes; see *diskhb.toml*(5).
@@ -941,6 +952,11 @@ _/run/diskhb-setup.json_
 
 _/run/diskhb/drill_
 	Renewed every second while a drill cuts the network.
+
+_/var/lib/diskhb/history_
+	This node's record of outages, which *watch --serve* writes when it changes. A file that cannot be read whole is kept
+	as _history.damaged_ when it is replaced, and one of a later version as _history.vN_. *setup --remove* leaves these
+	files; a purge of the Debian package deletes them.
 
 _/var/lib/diskhb/last-drill_
 	When this node last took part in a drill that passed, for *check* and *metrics*.

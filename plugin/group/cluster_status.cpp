@@ -11,6 +11,7 @@
 
 #include "plugin/daemon/json_message.hpp"
 #include "plugin/group/cluster_session.hpp"
+#include "plugin/group/record_exchange.hpp"
 #include "plugin/host/daemon_status.hpp"
 #include "plugin/text/text.hpp"
 
@@ -21,12 +22,15 @@ namespace {
 using steady = std::chrono::steady_clock;
 constexpr std::chrono::seconds membership_timeout{5};
 constexpr std::chrono::milliseconds services_timeout{3000};
+constexpr std::chrono::milliseconds history_timeout{20000};
 
 // Asks all members of the process group for their views of the cluster, and collects the replies.
 class question {
   public:
-    question(const host_config& config, const std::string& socket, std::chrono::seconds for_checks)
-        : for_checks_(for_checks),
+    question(const host_config& config, const std::string& socket, std::chrono::seconds for_checks,
+             const watch::record_span& span)
+        : span_(span),
+          for_checks_(for_checks),
           with_checks_(for_checks.count() != 0),
           session_({config, socket, std::chrono::milliseconds(100), true}, handlers()) {
         picture_.cluster_name = session_.conf().totem.cluster_name;
@@ -41,6 +45,9 @@ class question {
         }
         picture_.local_node_id = session_.state().local_node_id;
         picture_.names = session_.names();
+        picture_.records = records_.records(steady::now());
+        std::erase_if(picture_.records,
+                      [&](const auto& each) { return each.node == picture_.local_node_id; });
         return std::move(picture_);
     }
 
@@ -48,8 +55,13 @@ class question {
     cluster_session::handlers handlers() {
         cluster_session::handlers call;
         call.on_tick = [this] { look(); };
-        call.group.on_message = [this](const auto& from, const auto& message, auto) {
-            take(from, message);
+        call.group.on_message = [this](const auto& from, const auto& message, auto delivered) {
+            if (const auto* const page = std::get_if<drill::record_page>(&message)) {
+                records_.take(from, *page, delivered);
+                look();
+            } else {
+                take(from, message);
+            }
         };
         return call;
     }
@@ -92,6 +104,9 @@ class question {
                 std::random_device source;
                 token_ = (std::uint64_t{source()} << 32) | source() | 1;
                 since_ = steady::now();
+                const auto request = first_record_request(token_, span_);
+                records_ = record_collector(request);
+                session_.agent().run({drill::send_to_group{request}});
                 session_.agent().run({drill::send_to_group{drill::view_request{token_}}});
                 if (with_checks_) {
                     session_.agent().run({drill::send_to_group{drill::check_request{token_}}});
@@ -109,11 +124,18 @@ class question {
             waited > for_checks_ || std::ranges::none_of(picture_.views, [&](const auto& each) {
                 return owes_check(each.first, each.second);
             });
-        if (has_views && has_checks) {
+        if (const auto request = records_.next_request(members)) {
+            session_.agent().run({drill::send_to_group{*request}});
+        }
+        const bool has_records =
+            !records_.is_waiting() || waited > (span_.age_ms ? history_timeout : services_timeout);
+        if (has_views && has_checks && has_records) {
             session_.stop();
         }
     }
 
+    const watch::record_span span_;
+    record_collector records_{drill::record_request()};
     const std::chrono::seconds for_checks_;
     const bool with_checks_;
     cluster_picture picture_;
@@ -204,8 +226,8 @@ control::cluster_view view_output(const drill::view& view, std::uint32_t node_id
 }  // namespace
 
 cluster_picture ask_cluster(const host_config& config, const std::string& socket,
-                            std::chrono::seconds for_checks) {
-    return question(config, socket, for_checks).ask();
+                            std::chrono::seconds for_checks, const watch::record_span& span) {
+    return question(config, socket, for_checks, span).ask();
 }
 
 std::string cluster_text(const cluster_picture& picture) {

@@ -10,6 +10,7 @@
 #include "plugin/daemon/control_call.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/maintenance.hpp"
+#include "plugin/group/record_exchange.hpp"
 #include "plugin/health/cluster_picture.hpp"
 #include "plugin/host/daemon_status.hpp"
 #include "plugin/host/dlm.hpp"
@@ -65,6 +66,8 @@ void group_agent::on_message(const corosync::group_member& from, std::span<const
         answer(request->token);
     } else if (std::holds_alternative<drill::check_request>(*message)) {
         check();
+    } else if (const auto* const wanted = std::get_if<drill::record_request>(&*message)) {
+        tell_record(from, *wanted);
     } else if (const auto* const passed = std::get_if<drill::drill_passed>(&*message)) {
         if (participant_.confirms(from, *passed)) {
             record_pass();
@@ -123,6 +126,16 @@ void group_agent::answer(std::uint64_t token) {
                 measure_and_send(std::make_shared<drill::view>(make_view(token, own)));
             }
         });
+}
+
+// A command reads the record of its own node without Corosync.
+void group_agent::tell_record(const corosync::group_member& asker,
+                              const drill::record_request& request) {
+    const auto own_id = options_.state->local_node_id;
+    if (handlers_.record && asker.node_id != own_id &&
+        (request.node_id == 0 || request.node_id == own_id)) {
+        options_.send(drill::encode(page_of(handlers_.record(span_of(request)), request)));
+    }
 }
 
 // In another process, because a check may block. One run answers all who ask meanwhile.

@@ -19,6 +19,7 @@
 #include "plugin/group/tcp_streams.hpp"
 #include "plugin/health/cluster_picture.hpp"
 #include "plugin/host/programs.hpp"
+#include "plugin/model/episode_book.hpp"
 #include "plugin/model/group_message.hpp"
 
 namespace diskhb::cli {
@@ -51,6 +52,8 @@ class group_agent {
         std::function<void(const std::string&)> on_activity;
         // Called when this node has received, and recorded, that its drill has passed.
         std::function<void()> on_passed;
+        // Returns this node's record, for another node that asks.
+        std::function<control::node_record(const watch::record_span&)> record;
     };
 
     group_agent(boost::asio::io_context& loop, options how, handlers call);
@@ -74,6 +77,7 @@ class group_agent {
     void measure_and_send(std::shared_ptr<drill::view> seen);
     drill::view make_view(std::uint64_t token, const ring_answer& own) const;
     void check();
+    void tell_record(const corosync::group_member& asker, const drill::record_request& request);
     void follow_tcp(const drill::group_message& message);
     std::vector<drill::knet_path> paths_to_cut() const;
     std::string cut_refusal() const;

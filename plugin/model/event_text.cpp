@@ -95,13 +95,21 @@ std::string change_of(const interconnect_event& event, const interconnect_state&
             return "Corosync is not running";
         case kind::corosync_back:
             return "Corosync is responding again";
+        case kind::ring_closed:
+        case kind::ring_closed_end:
+        case kind::standby:
+        case kind::standby_end:
+        case kind::fencing:
+        case kind::fencing_end:
+            break;  // `cause` says it all
     }
     return {};
 }
 
 std::string news_of(const interconnect_event& event, const interconnect_state& state,
                     const node_names& names) {
-    return change_of(event, state, names) + (event.cause.empty() ? "" : "; " + event.cause);
+    const auto change = change_of(event, state, names);
+    return change + (change.empty() || event.cause.empty() ? "" : "; ") + event.cause;
 }
 
 std::string words_of_ids(const std::vector<std::uint32_t>& node_ids) {
@@ -153,11 +161,17 @@ int priority_of(kind which) noexcept {
         case kind::ring_lost:
         case kind::corosync_silent:
         case kind::corosync_gone:
+        case kind::ring_closed:
+        case kind::standby:
+        case kind::fencing:
             return LOG_WARNING;
         case kind::network_back:
         case kind::ring_back:
         case kind::quorate:
         case kind::corosync_back:
+        case kind::ring_closed_end:
+        case kind::standby_end:
+        case kind::fencing_end:
             return LOG_NOTICE;
         case kind::started:
         case kind::members:
@@ -190,6 +204,8 @@ control::watch_output output_of(const interconnect_event& event, const interconn
         std::chrono::duration_cast<std::chrono::milliseconds>(at.time_since_epoch()).count();
     output.nodes = event.node_ids;
     output.state = output_of(state, names);
+    output.reason = event.reason.empty() ? std::nullopt : std::optional(event.reason);
+    output.result = event.result.empty() ? std::nullopt : std::optional(event.result);
     return output;
 }
 
@@ -204,7 +220,9 @@ std::vector<std::string> event_environment(const interconnect_event& event,
             fmt::format("DISKHB_RUNS_ON={}", name_of(state.runs_on)),
             fmt::format("DISKHB_QUORATE={}", state.is_quorate ? 1 : 0),
             fmt::format("DISKHB_MEMBERS={}", words_of_ids(state.members)),
-            fmt::format("DISKHB_COROSYNC={}", name_of(state.corosync))};
+            fmt::format("DISKHB_COROSYNC={}", name_of(state.corosync)),
+            fmt::format("DISKHB_EVENT_REASON={}", event.reason),
+            fmt::format("DISKHB_EVENT_RESULT={}", event.result)};
 }
 
 }  // namespace diskhb::watch

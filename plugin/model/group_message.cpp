@@ -44,6 +44,8 @@ BOOST_DESCRIBE_STRUCT(dlm_view, (), (protocols))
 BOOST_DESCRIBE_STRUCT(note_message, (), (json))
 BOOST_DESCRIBE_STRUCT(check_request, (), (token))
 BOOST_DESCRIBE_STRUCT(drill_spares_pings, (), (drill))
+BOOST_DESCRIBE_STRUCT(record_request, (), (token, is_latest, age_ms, node_id, before_ms, before_id))
+BOOST_DESCRIBE_STRUCT(record_page, (), (token, has_more, json))
 
 namespace {
 

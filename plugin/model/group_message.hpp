@@ -170,9 +170,28 @@ struct drill_spares_pings {
     std::uint64_t drill = 0;
 };
 
-using group_message = std::variant<view_request, view, drill_begin, drill_phase, drill_data,
-                                   drill_end, drill_report, drill_passed, drill_tcp_report,
-                                   dlm_view, note_message, check_request, drill_spares_pings>;
+// Asks the services of the other nodes for the first page of their records, or one node for its
+// next page. Sent before view_request: a node whose view comes without a page keeps no record.
+struct record_request {
+    std::uint64_t token = 0;
+    bool is_latest = false;  // these two are a watch::record_span
+    std::int64_t age_ms = 0;
+    std::uint32_t node_id = 0;   // 0: the first page
+    std::int64_t before_ms = 0;  // the begin and the id of the last episode that has arrived
+    std::string before_id;
+};
+
+// A control::node_record as JSON, with some of its episodes, the newest first.
+struct record_page {
+    std::uint64_t token = 0;
+    bool has_more = false;
+    std::vector<std::byte> json;
+};
+
+using group_message =
+    std::variant<view_request, view, drill_begin, drill_phase, drill_data, drill_end, drill_report,
+                 drill_passed, drill_tcp_report, dlm_view, note_message, check_request,
+                 drill_spares_pings, record_request, record_page>;
 
 // Lists, texts and payloads that are too long are truncated.
 std::vector<std::byte> encode(const group_message& message);

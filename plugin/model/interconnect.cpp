@@ -20,10 +20,11 @@ const char* name_of(corosync_state value) noexcept {
 
 const char* name_of(interconnect_event_kind value) noexcept {
     constexpr std::array names = {
-        "started",         "network-lost",  "network-back", "on-ring", "ring-lost",
-        "ring-back",       "cut-off",       "inquorate",    "quorate", "members",
-        "corosync-silent", "corosync-gone", "corosync-back"};
-    static_assert(names.size() == static_cast<std::size_t>(kind::corosync_back) + 1);
+        "started",         "network-lost",  "network-back",  "on-ring",     "ring-lost",
+        "ring-back",       "cut-off",       "inquorate",     "quorate",     "members",
+        "corosync-silent", "corosync-gone", "corosync-back", "ring-closed", "ring-closed-end",
+        "standby",         "standby-end",   "fencing",       "fencing-end"};
+    static_assert(names.size() == static_cast<std::size_t>(kind::fencing_end) + 1);
     return names[static_cast<std::size_t>(value)];
 }
 

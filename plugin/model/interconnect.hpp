@@ -52,6 +52,13 @@ enum class interconnect_event_kind {
     corosync_silent,  // nothing was received from Corosync for at least silence()
     corosync_gone,    // Corosync is not running
     corosync_back,    // Corosync is responding again
+    // The begins and ends of actions. They come from diskhbd's episodes, not from this machine.
+    ring_closed,
+    ring_closed_end,
+    standby,
+    standby_end,
+    fencing,
+    fencing_end,
 };
 const char* name_of(interconnect_event_kind value) noexcept;
 
@@ -59,6 +66,8 @@ struct interconnect_event {
     interconnect_event_kind kind = interconnect_event_kind::started;
     std::vector<std::uint32_t> node_ids;  // the affected nodes, in ascending order
     std::string cause{};                  // added by the caller, if diskhbd has closed the link
+    std::string reason{};                 // of an action, as in episode.hpp
+    std::string result{};                 // likewise, at its end
 };
 
 using steady_time = std::chrono::steady_clock::time_point;

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/watch/level_server.hpp"
 
-#include <filesystem>
-
+#include "plugin/daemon/control_reply.hpp"
+#include "plugin/daemon/json_message.hpp"
 #include "plugin/group/group_agent.hpp"
+#include "plugin/group/own_record.hpp"
 #include "plugin/host/daemon_status.hpp"
 
 namespace diskhb::cli {
@@ -13,19 +14,31 @@ namespace {
 constexpr std::chrono::seconds level_lasts{30};
 constexpr std::chrono::seconds level_timeout{4};
 
-std::string level_socket(const std::string& beside) {
-    return std::filesystem::path(beside).replace_filename("diskhb-watch.sock");
-}
-
 }  // namespace
 
 level_server::level_server(boost::asio::io_context& loop, const std::string& config,
-                           const std::string& socket)
+                           const std::string& socket, record_source record)
     : loop_(loop),
+      record_(std::move(record)),
       call_{{daemon::own_program(), "check", "--for-metrics", "--json", "--config", config,
              "--socket", socket}},
-      server_(loop, "diskhb-watch", level_socket(socket),
-              [this](const auto&, auto answer) { take(std::move(answer)); }) {}
+      server_(loop, "diskhb-watch", watch_socket(socket),
+              [this](const auto& line, auto answer) { serve(line, std::move(answer)); }) {}
+
+void level_server::serve(const std::string& line, daemon::control_server::answer_function answer) {
+    const auto request = daemon::parse_message(std::as_bytes(std::span(line)));
+    std::string verb;
+    control::read_member(request, "verb", verb);
+    if (verb != "record") {
+        take(std::move(answer));
+        return;
+    }
+    watch::record_span span;
+    control::read_member(request, "age_ms", span.age_ms);
+    auto reply = control::as_json(record_(span));
+    reply["ok"] = true;
+    answer(daemon::to_line(reply));
+}
 
 void level_server::take(daemon::control_server::answer_function answer) {
     const auto now = std::chrono::steady_clock::now();
@@ -52,7 +65,7 @@ void level_server::finish(const std::string& output) {
 
 protection ask_level(const std::string& socket) {
     try {
-        const auto reply = status_reply(level_socket(socket), "diskhb-watch", level_timeout);
+        const auto reply = status_reply(watch_socket(socket), "diskhb-watch", level_timeout);
         return level_named(read_status<control::cluster_check_output>(reply).state);
     } catch (const setup_error&) {
         return protection::unknown;

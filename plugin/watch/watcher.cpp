@@ -13,9 +13,11 @@
 #include "plugin/host/daemon_status.hpp"
 #include "plugin/host/drill_mark.hpp"
 #include "plugin/text/path_text.hpp"
+#include "plugin/watch/action_event.hpp"
 #include "plugin/watch/alarm_gate.hpp"
 #include "plugin/watch/event_hook.hpp"
 #include "plugin/watch/level_server.hpp"
+#include "plugin/watch/record_keeper.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -58,21 +60,30 @@ std::string cause_of(const watch::interconnect_event& event, const std::string& 
     return choices_text(paths);
 }
 
+void print_problem(const std::string& problem) { fmt::print(stderr, "diskhb: {}\n", problem); }
+
 class watcher {
   public:
     explicit watcher(const watch_command& command)
         : command_(command), session_(options_of(command), handlers()) {
+        if (!session_.ring_links().empty()) {
+            keeper_.emplace(
+                session_.loop(), command.socket, command.serve ? state_folder : "",
+                watch::record_keeper::handlers{
+                    [this](const auto& news) { report(watch::event_of(news, session_.names())); },
+                    print_problem});
+        }
         if (!command.hook.empty()) {
             hook_.emplace(session_.loop(), command.hook,
-                          std::chrono::seconds(command.hook_timeout_s),
-                          [](const auto& problem) { fmt::print(stderr, "diskhb: {}\n", problem); });
+                          std::chrono::seconds(command.hook_timeout_s), print_problem);
         }
     }
 
     int run() {
         try {
             if (command_.serve) {
-                levels_.emplace(session_.loop(), command_.config, command_.socket);
+                levels_.emplace(session_.loop(), command_.config, command_.socket,
+                                [this](const auto& span) { return record(span); });
             }
         } catch (const setup_error& problem) {
             fmt::print(stderr, "diskhb: the metrics will lack the level: {}\n", problem.what());
@@ -81,6 +92,9 @@ class watcher {
         daemon::notify_ready("waiting for Corosync");
         session_.run();
         daemon::notify_stopping();
+        if (keeper_) {
+            keeper_->finish();
+        }
         return exit_code_;
     }
 
@@ -98,12 +112,27 @@ class watcher {
     cluster_session::handlers handlers() {
         cluster_session::handlers call;
         call.on_event = [this](const auto& event) { take_event(event); };
-        call.on_tick = [this] { release_alarms(); };
+        call.on_tick = [this] {
+            release_alarms();
+            if (keeper_) {
+                keeper_->tick();
+            }
+        };
+        if (command_.serve) {
+            call.group.record = [this](const auto& span) { return record(span); };
+        }
         call.group.on_activity = [this](const auto& activity) { print_activity(activity); };
         return call;
     }
 
+    control::node_record record(const watch::record_span& span) {
+        return keeper_ ? keeper_->record(span) : control::node_record{0, unix_time_ms()};
+    }
+
     void take_event(const watch::interconnect_event& event) {
+        if (keeper_) {
+            keeper_->hurry();
+        }
         if (levels_) {
             levels_->forget();
         }
@@ -143,6 +172,11 @@ class watcher {
         if (event.cause.empty() && drilled_node()) {
             event.cause = "a drill is running";
         }
+        report(event, at);
+    }
+
+    void report(const watch::interconnect_event& event,
+                watch::wall_time at = std::chrono::system_clock::now()) {
         const auto& state = session_.state();
         const auto& names = session_.names();
         print(at, watch::priority_of(event.kind), watch::event_text(event, state, names),
@@ -183,6 +217,7 @@ class watcher {
     watch::alarm_gate alarms_;
     unsigned unanswered_ = 0;
     std::optional<watch::event_hook> hook_;
+    std::optional<watch::record_keeper> keeper_;
     std::optional<level_server> levels_;
     const bool is_journal_ = daemon::is_journal(STDOUT_FILENO);
     int exit_code_ = exit_ok;

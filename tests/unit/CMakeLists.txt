@@ -63,7 +63,7 @@ set(single_threaded
     ringd/relay/relay_test.cpp ringd/route/route_message_test.cpp ringd/route/route_policy_test.cpp
     ringd/tunnel/packet_sender_test.cpp ringd/tunnel/route_table_test.cpp ringd/tunnel/route_window_test.cpp
     support/sim_device_test.cpp
-    watch/alarm_gate_test.cpp watch/interconnect_test.cpp watch/stream_record_test.cpp
+    watch/alarm_gate_test.cpp watch/episode_book_test.cpp watch/interconnect_test.cpp watch/stream_record_test.cpp
     health/maintenance_check_test.cpp health/dlm_check_test.cpp health/cib_test.cpp
     ringd/peer/host_policy_test.cpp ringd/peer/peer_policy_test.cpp ringd/peer/peer_traffic_test.cpp host/firewall_test.cpp
     ringd/peer/subnets_test.cpp
@@ -99,7 +99,7 @@ set(threaded
     ringd/copy/copy_network_test.cpp ringd/copy/copy_runner_test.cpp
     ringd/copy/copy_service_test.cpp
     ringd/tunnel/tunnel_test.cpp
-    watch/event_hook_test.cpp)
+    watch/event_hook_test.cpp watch/record_store_test.cpp)
 add_executable(unit_tests ${threaded})
 add_executable(single_threaded_tests ${single_threaded})
 # Folders that use the same templates are compiled as one. So each source has a namespace of its own.

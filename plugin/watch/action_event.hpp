@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// The event of the watch for the begin or the end of an action. A pure function.
+#pragma once
+
+#include "plugin/model/episode_book.hpp"
+#include "plugin/model/event_text.hpp"
+
+namespace diskhb::watch {
+
+interconnect_event event_of(const action_news& news, const node_names& names);
+
+}  // namespace diskhb::watch
