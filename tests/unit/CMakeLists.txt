@@ -64,7 +64,7 @@ set(single_threaded
     ringd/tunnel/packet_sender_test.cpp ringd/tunnel/route_table_test.cpp ringd/tunnel/route_window_test.cpp
     support/sim_device_test.cpp
     watch/alarm_gate_test.cpp watch/episode_book_test.cpp watch/interconnect_test.cpp watch/stream_record_test.cpp
-    health/maintenance_check_test.cpp health/dlm_check_test.cpp health/cib_test.cpp
+    health/maintenance_check_test.cpp health/dlm_check_test.cpp health/cib_test.cpp history/story_test.cpp
     ringd/peer/host_policy_test.cpp ringd/peer/peer_policy_test.cpp ringd/peer/peer_traffic_test.cpp host/firewall_test.cpp
     ringd/peer/subnets_test.cpp
     engine/poll_budget_test.cpp corosync/conf/iops_advice_test.cpp log/skip_tally_test.cpp
@@ -104,7 +104,7 @@ add_executable(unit_tests ${threaded})
 add_executable(single_threaded_tests ${single_threaded})
 # Folders that use the same templates are compiled as one. So each source has a namespace of its own.
 set(library_folders base channel copy device format log support)
-set(command_folders cli drill health setup text volume watch)
+set(command_folders cli drill health history setup text volume watch)
 foreach(source ${single_threaded})
     string(REPLACE / ";" parts ${source})
     list(GET parts 0 group)

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/history/grouping.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+namespace diskhb::history {
+namespace {
+
+constexpr std::int64_t effect_ms = 15'000;    // by which an effect may miss its cause
+constexpr std::int64_t relapse_ms = 300'000;  // as diskhbd continues an episode
+// Corosync misses a fenced node only after `token` + `consensus`.
+constexpr std::int64_t missed_within_ms = 120'000;
+
+void extend(outage& to, const fact& by) {
+    const bool is_known = !by.has_ended(control::episode_end::unknown);
+    if (to.facts.empty() || by.until_ms > to.until_ms) {
+        to.until_ms = by.until_ms;
+        to.is_end_known = is_known;
+    }
+    to.began_ms = to.facts.empty() ? by.began_ms : to.began_ms;
+    to.is_in_force = to.is_in_force || by.is_in_force();
+    to.facts.push_back(by);
+}
+
+// Follows the faults and actions of the latest outage, and says whether the next is part of it.
+class outage_scope {
+  public:
+    bool includes(const fact& next) const {
+        if (next.kind == kind::node_lost) {
+            return includes_loss(next);
+        }
+        if (role_of(next.kind) == role::fault) {
+            return next.began_ms <= until_ms_ || (next.began_ms <= until_ms_ + relapse_ms &&
+                                                  faults_.contains({next.kind, next.node}));
+        }
+        // What Pacemaker fences after the end has a cause of its own.
+        const bool is_foreign = next.kind == kind::fencing && next.reason != reason::deadline;
+        return next.began_ms <= until_ms_ + (is_foreign ? 0 : effect_ms);
+    }
+
+    void add(const fact& next) {
+        until_ms_ = std::max(until_ms_, next.until_ms);
+        if (next.kind == kind::node_lost) {
+            lost_until_ms_[next.node] = next.until_ms;
+            missed_by_ms_.erase(next.node);
+        } else if (next.kind == kind::fencing && lost_until_ms_[next.node] < next.began_ms) {
+            missed_by_ms_[next.node] = next.until_ms + missed_within_ms;
+        }
+        if (role_of(next.kind) == role::fault) {
+            faults_.insert({next.kind, next.node});
+            // A network counts as faulty for minutes after its last loss.
+            if (next.kind != kind::network_faulty) {
+                broken_until_ms_ = std::max(broken_until_ms_, next.until_ms);
+            }
+        }
+    }
+
+  private:
+    // A death is an outage of its own, also while the last one is only being wound up.
+    bool includes_loss(const fact& lost) const {
+        const auto missed = missed_by_ms_.find(lost.node);
+        if (missed != missed_by_ms_.end() && lost.began_ms <= missed->second) {
+            return true;
+        }
+        return lost.began_ms <= (lost.is_death() ? broken_until_ms_ : until_ms_ + effect_ms);
+    }
+
+    std::int64_t until_ms_ = 0;
+    std::int64_t broken_until_ms_ = 0;
+    std::set<std::pair<kind, std::uint32_t>> faults_;
+    std::map<std::uint32_t, std::int64_t> lost_until_ms_;
+    std::map<std::uint32_t, std::int64_t> missed_by_ms_;  // fenced, and still a member
+};
+
+// The latest outage that something at this time can be an effect of; null if there is none.
+outage* outage_at(std::vector<outage>& all, std::int64_t time_ms, std::int64_t until_ms) {
+    const auto later = std::ranges::upper_bound(all, time_ms, {}, &outage::began_ms);
+    outage* const before = later == all.begin() ? nullptr : &*std::prev(later);
+    if (before != nullptr && time_ms <= before->until_ms) {
+        return before;
+    }
+    if (later != all.end() && later->began_ms <= std::max(until_ms, time_ms + effect_ms)) {
+        return &*later;
+    }
+    return before != nullptr && time_ms <= before->until_ms + effect_ms ? before : nullptr;
+}
+
+// Takes the last time out of an episode that has been continued.
+fact take_last_time(fact& all) {
+    fact last = all;
+    last.times = 1;
+    last.began_ms = last.last_began_ms;
+    last.at_most_ms = last.until_ms - last.began_ms;
+    last.longest_ms = last.is_in_force() ? 0 : last.at_most_ms;
+    // If the last time was the longest, nothing is known about the length of the others.
+    const bool is_known = last.is_in_force() || all.longest_ms > last.at_most_ms;
+    all.at_most_ms = all.longest_ms = is_known ? all.longest_ms : 0;
+    all.ended_ms = all.until_ms = std::min(all.began_ms + all.longest_ms, last.began_ms);
+    all.end = is_known ? control::episode_end::over : control::episode_end::unknown;
+    all.last_began_ms = all.began_ms;
+    --all.times;
+    return last;
+}
+
+// An effect never joins two outages, although diskhbd may have continued it. Returns false if it
+// belongs to none.
+bool attach(std::vector<outage>& all, fact& effect) {
+    outage* const first = outage_at(all, effect.began_ms, effect.began_ms + effect.at_most_ms);
+    outage* const last = outage_at(all, effect.last_began_ms, effect.until_ms);
+    if (effect.times > 1 && last != nullptr && last != first) {
+        last->facts.push_back(take_last_time(effect));
+    }
+    if (first != nullptr) {
+        first->facts.push_back(effect);
+    }
+    return first != nullptr;
+}
+
+}  // namespace
+
+role role_of(kind what) {
+    switch (what) {
+        case kind::nic_failed:
+        case kind::network_split:
+        case kind::network_faulty:
+        case kind::volume_lost:
+        case kind::daemon_silent:
+        case kind::node_lost:
+            return role::fault;
+        case kind::on_ring:
+        case kind::duplicates:
+        case kind::peers_on_ring:
+            return role::carrier;
+        case kind::relay:
+        case kind::ring_closed:
+        case kind::ring_stands_back:
+        case kind::standby:
+        case kind::fencing:
+            return role::action;
+        case kind::links_down:
+        case kind::quorum_lost:
+        case kind::unknown:
+            break;
+    }
+    return role::consequence;
+}
+
+std::vector<outage> outages_of(std::vector<fact> facts) {
+    std::vector<outage> all;
+    outage_scope scope;
+    for (const auto& each : facts) {
+        if (role_of(each.kind) == role::fault || role_of(each.kind) == role::action) {
+            if (all.empty() || !scope.includes(each)) {
+                all.emplace_back();
+                scope = {};
+            }
+            scope.add(each);
+            extend(all.back(), each);
+        }
+    }
+    // That the ring carried the cluster is an outage even if no node has found the fault.
+    std::vector<outage> unexplained;
+    for (auto& each : facts) {
+        if (role_of(each.kind) == role::carrier && !attach(all, each)) {
+            if (unexplained.empty() || each.began_ms > unexplained.back().until_ms) {
+                unexplained.emplace_back();
+            }
+            extend(unexplained.back(), each);
+        }
+    }
+    std::ranges::move(unexplained, std::back_inserter(all));
+    std::ranges::stable_sort(all, {}, &outage::began_ms);
+    for (auto& each : facts) {
+        if (role_of(each.kind) == role::consequence) {
+            attach(all, each);
+        }
+    }
+    for (auto& each : all) {
+        std::ranges::stable_sort(each.facts, {}, &fact::began_ms);
+        each.began_ms = each.facts.front().began_ms;
+    }
+    return all;
+}
+
+}  // namespace diskhb::history

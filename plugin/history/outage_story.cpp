@@ -1,0 +1,380 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/history/outage_story.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "plugin/history/words.hpp"
+
+namespace diskhb::history {
+namespace {
+
+constexpr std::size_t steps_max = 40;
+constexpr std::size_t deeds_max = 5;
+constexpr std::size_t fenced_max = 1000;
+
+// The links that were down for so long that only the ring kept the nodes together; or null.
+const fact* outlasted_links(const std::vector<fact>& facts) {
+    std::vector<const fact*> partings;
+    for (const auto& each : facts) {
+        if (each.kind == kind::node_lost || each.kind == kind::ring_closed ||
+            each.kind == kind::ring_stands_back || each.is_fenced()) {
+            partings.push_back(&each);
+        }
+    }
+    const auto found = std::ranges::find_if(facts, [&](const fact& links) {
+        return links.kind == kind::links_down && links.limit_ms > 0 &&
+               links.at_most_ms >= links.limit_ms &&
+               std::ranges::none_of(partings, [&](const fact* each) {
+                   return each->meets(links, links.limit_ms) &&
+                          (each->node == links.node || has(links.others, each->node));
+               });
+    });
+    return found == facts.end() ? nullptr : &*found;
+}
+
+void add_once(std::vector<std::string>& texts, const std::string& text) {
+    if (!text.empty() && std::ranges::count(texts, text) == 0) {
+        texts.push_back(text);
+    }
+}
+
+std::string times_text(const topic& what) {
+    return what.times > 1 ? fmt::format(" {} times", what.times) : "";
+}
+
+class story_writer {
+  public:
+    story_writer(const outage& told, const watch::node_names& names)
+        : outage_(told),
+          names_(names),
+          topics_(topics_of(told.facts)),
+          first_(first_faults(topics_)),
+          outlasted_(outlasted_links(told.facts)) {}
+
+    control::outage_output write() {
+        output_.began_ms = outage_.began_ms;
+        if (!outage_.is_in_force) {
+            output_.ended_ms = outage_.until_ms;
+        }
+        output_.would_have_split = outlasted_ != nullptr;
+        output_.summary = summary();
+        name_the_first_faults();
+        for (const auto& each : outage_.facts) {
+            output_.episodes.push_back(each);
+            if (each.is_fenced()) {
+                output_.fenced.resize(std::min(output_.fenced.size() + each.times, fenced_max),
+                                      name(each.node));
+            }
+        }
+        write_steps();
+        return std::move(output_);
+    }
+
+  private:
+    std::string name(std::uint32_t node_id) const { return watch::name_of_node(node_id, names_); }
+    std::string who(const topic& what) const { return who_text(what.nodes, names_); }
+    bool has_any(kind what) const { return std::ranges::count(topics_, what, &topic::kind) != 0; }
+    bool has_any(role what) const {
+        return std::ranges::any_of(topics_,
+                                   [&](const topic& each) { return role_of(each.kind) == what; });
+    }
+    static bool is_ours(const topic& each) {
+        return role_of(each.kind) == role::carrier ||
+               (role_of(each.kind) == role::action &&
+                (each.kind != kind::fencing || each.reason == reason::deadline));
+    }
+    bool has_acted() const { return std::ranges::any_of(topics_, is_ours); }
+
+    void name_the_first_faults() {
+        node_list nodes;
+        for (const auto& each : first_) {
+            const bool blames_all =
+                is_between_nodes(each.kind) && (!each.is_around_node || each.others.size() == 1);
+            add_nodes(nodes, blames_all ? each.involved() : each.nodes);
+            add_once(output_.networks, each.network);
+        }
+        if (const auto action = std::ranges::find_if(
+                topics_, [](const topic& each) { return role_of(each.kind) == role::action; });
+            first_.empty() && action != topics_.end()) {
+            nodes = action->nodes;
+        }
+        for (const auto node_id : nodes) {
+            output_.nodes.push_back(name(node_id));
+        }
+    }
+
+    // What of the action belongs into the summary; may be empty.
+    std::string deed_text(const topic& action) const {
+        switch (action.kind) {
+            case kind::relay:
+                return fmt::format("{} {} the clients of {}", neighbour(action),
+                                   action.detail.empty() ? "relayed" : "tried to relay",
+                                   who(action));
+            case kind::ring_closed:
+                return "diskhb closed the ring to " + who(action);
+            case kind::ring_stands_back:
+                return "diskhb stopped using the ring " + between_text(action, names_);
+            case kind::standby:
+                return fmt::format("diskhb put {} into standby", who(action));
+            case kind::fencing:
+                return !action.is_fenced() ? ""
+                       : is_ours(action)
+                           ? fmt::format("diskhb had {} fenced{}", who(action), times_text(action))
+                           : fmt::format("{} was fenced{}", who(action), times_text(action));
+            default:
+                return {};
+        }
+    }
+
+    std::string carrier_text() const {
+        if (outlasted_ != nullptr) {
+            return "the ring carried the cluster, which would have split without it";
+        }
+        if (has_any(kind::ring_closed) || has_any(kind::node_lost) || !has_any(role::carrier)) {
+            return {};
+        }
+        return has_any(kind::on_ring) || has_any(kind::peers_on_ring)
+                   ? "the ring carried the cluster's traffic"
+                   : "the ring made up for it";
+    }
+
+    std::string summary() const {
+        std::vector<std::string> parts;
+        if (!first_.empty()) {
+            parts.push_back(faults_text(first_, names_, tense::past) +
+                            (first_.front().times > 1 ? "," + times_text(first_.front()) : ""));
+        }
+        add_once(parts, has_acted() ? carrier_text() : "");
+        for (const auto& each : topics_) {
+            add_once(parts, parts.size() <= deeds_max ? deed_text(each) : "");
+        }
+        add_once(parts, has_acted() ? "" : "diskhb took no action");
+        if (!outage_.is_in_force && outage_.is_end_known && !has_any(kind::node_lost) &&
+            !has_any(kind::fencing)) {
+            parts.emplace_back("no node left the cluster");
+        }
+        if (parts.empty()) {
+            parts.push_back(begin_text(topics_.front()));
+        }
+        return fmt::format("{}", fmt::join(parts, "; "));
+    }
+
+    std::string neighbour(const topic& relay) const {
+        return relay.others.empty() ? "another node" : list_text(relay.others, names_);
+    }
+
+    std::string lost_text(const topic& lost) const {
+        const auto nodes = list_text(lost.nodes, names_);
+
+        if (lost.is_death() && is_effect(lost, topics_)) {
+            return nodes + " dropped out of the cluster, after the fencing had begun";
+        }
+        if (lost.is_death()) {
+            return fault_text(lost, names_, tense::past) +
+                   (lost.reason == reason::fell_silent
+                        ? " at once, and dropped out of the cluster: a crash, a loss of power, or "
+                          "a loss of both connections"
+                        : ", while the host kept running");
+        }
+        if (lost.reason != reason::kept_out) {
+            return fmt::format("{} dropped out of the cluster, as seen from {}", nodes,
+                               list_text(lost.tellers, names_));
+        }
+        return fmt::format(
+            "{} dropped out of the cluster: still running, but joined to {} by neither network nor "
+            "ring",
+            nodes, lost.others.empty() ? "the others" : list_text(lost.others, names_));
+    }
+
+    std::string fault_step(const topic& fault) const {
+        const auto text = fault_text(fault, names_, tense::past);
+        if (fault.kind == kind::network_split) {
+            return text + ", although they ran; nothing showed whose NIC or cable was at fault";
+        }
+        return fault.kind == kind::daemon_silent
+                   ? text +
+                         ", although the node was a member: that daemon or its storage had failed"
+                   : text;
+    }
+
+    std::string links_text(const topic& links) const {
+        auto text = "Corosync lost its own network links " + between_text(links, names_);
+        if (outlasted_ != nullptr && outlasted_->node == links.node) {
+            text += fmt::format(
+                "; they were down for {}, and without the ring the cluster would have split after "
+                "{}",
+                length_text(outlasted_->at_most_ms), length_text(outlasted_->limit_ms));
+        }
+        return text;
+    }
+
+    std::string fencing_text(const topic& fencing) const {
+        if (is_ours(fencing)) {
+            // The detail of a fencing that has failed is its error.
+            control::episode asked = fencing;
+            asked.detail = fencing.has_ended(control::episode_end::failed) ? "" : fencing.detail;
+            return fmt::format("diskhb asked to have {} fenced{}", who(fencing),
+                               because_text(asked, tense::past));
+        }
+        return fencing.reason == reason::not_ours
+                   ? fmt::format(
+                         "Pacemaker or an administrator, not diskhb, asked to have {} fenced",
+                         who(fencing))
+                   : fmt::format("the fencing of {} began", who(fencing));
+    }
+
+    std::string begin_text(const topic& what) const {
+        const auto between = between_text(what, names_);
+        const auto because = because_text(what, tense::past, what.nodes.size() > 1);
+        const auto on = what.network.empty() ? "" : " on " + what.network;
+        switch (what.kind) {
+            case kind::node_lost:
+                return lost_text(what);
+            case kind::links_down:
+                return links_text(what);
+            case kind::quorum_lost:
+                return who(what) + " lost quorum";
+            case kind::on_ring:
+                return fmt::format("the ring took over Corosync's traffic {}", between);
+            case kind::duplicates:
+                return fmt::format(
+                    "diskhb began to send Corosync's packets {} over the ring as well, to make up "
+                    "for lost or late ones",
+                    between);
+            case kind::peers_on_ring:
+                return fmt::format("the ring took over the other traffic{} {}", on, between);
+            case kind::relay:
+                return fmt::format(
+                    "{}{} through the shared volume, {}", deed_text(what), on,
+                    what.detail.empty() ? "so that they still reached it" : "but " + what.detail);
+            case kind::ring_closed:
+            case kind::ring_stands_back:
+                return deed_text(what) + because;
+            case kind::standby:
+                return deed_text(what) + because + ", so that Pacemaker moves its services";
+            case kind::fencing:
+                return fencing_text(what);
+            default:
+                return fault_step(what);
+        }
+    }
+
+    std::string result_text(const topic& fencing) const {
+        if (!fencing.is_fenced()) {
+            return fencing.has_ended(control::episode_end::failed)
+                       ? fmt::format("the fencing of {} failed{}", who(fencing),
+                                     in_brackets(fencing.detail))
+                       : "";
+        }
+        return fencing.others.empty()
+                   ? who(fencing) + " was fenced"
+                   : fmt::format("{} fenced {}", list_text(fencing.others, names_), who(fencing));
+    }
+
+    // Empty if the end needs no step of its own.
+    std::string end_text(const topic& what) const {
+        const auto last = what.last_node == 0 ? "" : ", last of all " + name(what.last_node);
+        const auto network = what.network.empty() ? "the network" : what.network;
+        switch (what.kind) {
+            case kind::nic_failed:
+                return fmt::format("{} worked again on {}{}", network, who(what), last);
+            case kind::network_split:
+            case kind::network_faulty:
+                return fmt::format("{} was sound again {}", network, between_text(what, names_));
+            case kind::volume_lost:
+                return fmt::format("the shared volume worked again on {}{}", who(what), last);
+            case kind::daemon_silent:
+                return fmt::format("diskhbd on {} wrote to the shared volume again", who(what));
+            case kind::node_lost:
+                return fmt::format("{} rejoined the cluster{}", list_text(what.nodes, names_),
+                                   last);
+            case kind::quorum_lost:
+                return who(what) + " had quorum again";
+            case kind::ring_closed:
+                return fmt::format("diskhb opened the ring to {} again", who(what));
+            case kind::ring_stands_back:
+                return "diskhb used the ring again " + between_text(what, names_);
+            case kind::standby:
+                return "diskhb ended the standby of " + who(what);
+            default:
+                return {};
+        }
+    }
+
+    // For what has no step for its end, or more than one begin.
+    std::string extent_text(const topic& what) const {
+        if (what.times > 1) {
+            return fmt::format(
+                "; {} times until {}{}", what.times, clock_text(what.last_began_ms, what.began_ms),
+                what.kind == kind::fencing ? "" : ", for up to " + length_text(what.at_most_ms));
+        }
+        const bool has_length = role_of(what.kind) == role::carrier || what.kind == kind::relay;
+        return has_length && !what.is_in_force() && what.at_most_ms > 0
+                   ? "; that lasted " + length_text(what.at_most_ms)
+                   : "";
+    }
+
+    std::string inaction_text() const {
+        const auto first = first_.empty() ? kind::unknown : first_.front().kind;
+        if (first == kind::node_lost && first_.front().reason != reason::kept_out) {
+            return "diskhb took no action: the ring cannot keep a node whose Corosync is silent";
+        }
+        if (has_any(kind::volume_lost) || has_any(kind::daemon_silent)) {
+            return "diskhb took no action: the ring needs diskhbd and the shared volume on both "
+                   "ends, so Corosync had only its network";
+        }
+        return first == kind::unknown || has_any(kind::links_down) || has_any(kind::node_lost)
+                   ? "diskhb took no action"
+                   : "diskhb took no action, because Corosync kept its own network links";
+    }
+
+    void write_steps() {
+        auto& steps = output_.steps;
+        for (const auto& each : topics_) {
+            steps.push_back({each.began_ms, begin_text(each) + extent_text(each)});
+            const auto end = each.kind == kind::fencing                   ? result_text(each)
+                             : each.has_ended(control::episode_end::over) ? end_text(each)
+                                                                          : "";
+            if (!end.empty()) {
+                steps.push_back({each.until_ms, end + (each.times > 1 ? ", the last time" : "")});
+            }
+        }
+        if (!has_acted()) {
+            const auto at_ms = first_.empty() ? outage_.began_ms : first_.back().began_ms;
+            steps.push_back({at_ms, inaction_text()});
+        }
+        std::ranges::stable_sort(steps, {}, &control::outage_step::time_ms);
+        if (steps.size() > steps_max) {
+            steps[steps_max].text = fmt::format(
+                "{} further steps are left out; --json has them as "
+                "episodes",
+                steps.size() - steps_max);
+            steps.resize(steps_max + 1);
+        }
+        if (!outage_.is_in_force) {
+            steps.push_back({std::max(outage_.until_ms, steps.back().time_ms),
+                             outage_.is_end_known
+                                 ? "the outage was over"
+                                 : "the record ends here, because diskhbd stopped or lost sight of "
+                                   "the node; the outage may have lasted longer"});
+        }
+    }
+
+    const outage& outage_;
+    const watch::node_names& names_;
+    const std::vector<topic> topics_;
+    const std::vector<topic> first_;
+    const fact* const outlasted_;
+    control::outage_output output_;
+};
+
+}  // namespace
+
+control::outage_output story_of(const outage& told, const watch::node_names& names) {
+    return story_writer(told, names).write();
+}
+
+}  // namespace diskhb::history

@@ -1,0 +1,308 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/history/present.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "plugin/history/history_text.hpp"
+#include "plugin/history/outage_story.hpp"
+#include "plugin/history/words.hpp"
+
+namespace diskhb::history {
+namespace {
+
+// Until Corosync misses a fenced node, only its silence shows that it is away.
+constexpr std::int64_t unmissed_ms = 120'000;
+constexpr std::size_t clauses_max = 5;
+
+bool is_network_fault(const topic& each) {
+    return each.kind == kind::nic_failed || each.kind == kind::network_split ||
+           each.kind == kind::network_faulty;
+}
+
+class present_writer {
+  public:
+    present_writer(const watch::node_names& names, std::int64_t now_ms)
+        : names_(names), now_ms_(now_ms) {}
+
+    // Takes what is in force, and what has led to the absence of a node.
+    void take(const outage& told, const node_list& unheard) {
+        node_list away;
+        for (const auto& each : told.facts) {
+            if (each.is_in_force()) {
+                in_force_.push_back(each);
+            }
+            if (each.kind == kind::fencing && is_still_away(each, told, unheard)) {
+                fencings_[each.node] = each;
+            }
+            if (each.kind == kind::node_lost ? each.is_in_force() : is_fenced(each.node)) {
+                add_nodes(away, {each.node});
+            }
+        }
+        if (!away.empty()) {
+            for (const auto& each : first_faults(topics_of(told.facts))) {
+                const auto is_away = [&](std::uint32_t node_id) { return has(away, node_id); };
+                if (each.kind != kind::node_lost && (std::ranges::any_of(each.nodes, is_away) ||
+                                                     std::ranges::any_of(each.others, is_away))) {
+                    causes_.push_back(each);
+                }
+            }
+        }
+    }
+
+    present_story write() {
+        std::ranges::stable_sort(in_force_, {}, &fact::began_ms);
+        topics_ = topics_of(in_force_);
+        write_faults();
+        write_losses();
+        const auto fault_clauses = clauses_.size();
+        for (const auto& each : topics_) {
+            add(each, action_text(each));
+        }
+        for (const auto& [node_id, each] : fencings_) {
+            add({each, {node_id}}, fencing_text(each));
+        }
+        if (clauses_.size() == fault_clauses && story_.is_of_network && !has_any(kind::node_lost)) {
+            clauses_.push_back(carrying_text() + "; repair the network");
+        }
+        if (clauses_.size() > clauses_max) {
+            clauses_.resize(clauses_max);
+            clauses_.emplace_back("diskhb history has more");
+        }
+        story_.line = fmt::format("{}", fmt::join(clauses_, "; "));
+        return std::move(story_);
+    }
+
+  private:
+    bool is_still_away(const fact& fencing, const outage& told, const node_list& unheard) const {
+        if (fencing.is_in_force()) {
+            return true;
+        }
+        bool was_missed = false;
+        for (const auto& each : told.facts) {
+            if (each.node != fencing.node || each.until_ms < fencing.began_ms) {
+                continue;
+            }
+            // A failed fencing matters for as long as its cause does.
+            const bool is_cause = each.kind == kind::node_lost ||
+                                  (each.kind == kind::standby && !fencing.is_fenced());
+            if (is_cause && each.is_in_force() &&
+                each.last_began_ms <= fencing.until_ms + unmissed_ms && !was_missed) {
+                return !fencing.has_ended(control::episode_end::unknown);
+            }
+            was_missed = was_missed || each.kind == kind::node_lost;
+        }
+        return fencing.is_fenced() && !was_missed && has(unheard, fencing.node) &&
+               now_ms_ <= fencing.until_ms + unmissed_ms;
+    }
+
+    bool is_fenced(std::uint32_t node_id) const {
+        const auto found = fencings_.find(node_id);
+        return found != fencings_.end() && found->second.is_fenced();
+    }
+    bool has_any(kind what) const { return std::ranges::count(topics_, what, &topic::kind) != 0; }
+    bool has_action() const {
+        return std::ranges::any_of(
+            topics_, [](const topic& each) { return role_of(each.kind) == role::action; });
+    }
+    std::string at(std::int64_t time_ms) const { return "at " + clock_text(time_ms, now_ms_); }
+    std::string in(std::int64_t time_ms) const {
+        return "in " +
+               length_text(std::max<std::int64_t>((time_ms - now_ms_ + 999) / 1000, 1) * 1000);
+    }
+    // The line has just named the node if all faults are its own.
+    bool is_subject(const topic& what) const { return what.nodes == subjects_; }
+
+    void account_for(const topic& what) {
+        add_nodes(story_.nodes, what.nodes);
+        if (what.kind != kind::fencing) {
+            add_nodes(story_.nodes, what.others);
+        }
+        if (what.kind == kind::node_lost || what.kind == kind::fencing) {
+            add_nodes(story_.away, what.nodes);
+        } else {
+            story_.is_of_network = true;
+        }
+    }
+    void add(const topic& what, const std::string& clause) {
+        if (!clause.empty()) {
+            account_for(what);
+            clauses_.push_back(clause);
+        }
+    }
+    void add_faults(const std::vector<topic>& faults, tense when) {
+        for (const auto& each : faults) {
+            add_nodes(subjects_, is_between_nodes(each.kind) ? each.involved() : each.nodes);
+            account_for(each);
+        }
+        if (!faults.empty()) {
+            clauses_.push_back(faults_text(faults, names_, when));
+        }
+    }
+
+    void write_faults() {
+        std::vector<topic> now;
+        std::ranges::copy_if(topics_, std::back_inserter(now), is_network_fault);
+        std::erase_if(causes_, [&](const topic& cause) {
+            return std::ranges::any_of(topics_, [&](const topic& each) {
+                return each.kind == cause.kind && has(each.nodes, cause.node);
+            });
+        });
+        if (!now.empty() || !causes_.empty() || has_action()) {
+            std::ranges::copy_if(topics_, std::back_inserter(now), [](const topic& each) {
+                return each.kind == kind::volume_lost || each.kind == kind::daemon_silent;
+            });
+        }
+        // The order must not depend on which node has noticed what first.
+        std::ranges::stable_sort(now, {}, [](const topic& each) {
+            return std::tie(each.kind, each.nodes, each.network);
+        });
+        add_faults(now, tense::present);
+        if (now.size() == 1 && now.front().kind == kind::network_split && !has_action() &&
+            subjects_.size() > 1 && (!now.front().is_around_node || subjects_.size() == 2)) {
+            clauses_.back() += ", and diskhb cannot tell whose network has failed";
+        }
+        add_faults(causes_, tense::past);
+    }
+
+    // Each side of a split misses the other, so a split is told by what has made it, if possible.
+    void write_losses() {
+        for (const auto& each : topics_) {
+            if (each.kind != kind::node_lost) {
+                continue;
+            }
+            const auto fencing = fencings_.find(each.node);
+            const bool is_told =
+                each.is_death()
+                    ? fencing != fencings_.end() && fencing->second.began_ms < each.began_ms
+                    : has_any(kind::ring_closed) || has_any(kind::ring_stands_back) ||
+                          fencing != fencings_.end();
+            account_for(each);
+            if (!is_told) {
+                clauses_.push_back(fault_text(each, names_, tense::past) + " " +
+                                   at(each.last_began_ms));
+            }
+        }
+    }
+
+    std::string closing_text(const topic& closed) const {
+        const bool is_repaired = closed.ends_at_ms.has_value();
+        const bool is_cause_gone = is_repaired || std::ranges::none_of(topics_, is_network_fault);
+        return fmt::format(
+            "the ring to {} was closed {}{}{}", who_text(closed.nodes, names_),
+            at(closed.last_began_ms),
+            because_text(closed, is_cause_gone ? tense::past : tense::present,
+                         closed.nodes.size() > 1),
+            is_repaired ? "; the network works again, so the ring opens " + in(*closed.ends_at_ms)
+                        : "");
+    }
+
+    std::string standby_text(const topic& standby) const {
+        const auto text =
+            (is_subject(standby) ? "it" : who_text(standby.nodes, names_)) + " is in standby";
+        if (fencings_.contains(standby.node)) {
+            return is_fenced(standby.node) ? "" : text;
+        }
+        if (standby.deadline_at_ms) {
+            const bool is_one =
+                !standby.detail.empty() && standby.detail.find(' ') == std::string::npos;
+            return fmt::format("{}, and is fenced {} unless {} {}", text,
+                               in(*standby.deadline_at_ms),
+                               standby.detail.empty() ? "its resources" : standby.detail,
+                               is_one ? "stops" : "stop");
+        }
+        return standby.ends_at_ms ? fmt::format("{}, which ends {} if its network stays sound",
+                                                text, in(*standby.ends_at_ms))
+                                  : text + " until its network is sound again";
+    }
+
+    std::string relay_text(const topic& relay) const {
+        const auto clients =
+            is_subject(relay) ? "its clients" : "the clients of " + who_text(relay.nodes, names_);
+        const auto neighbour =
+            relay.others.empty() ? "another node" : list_text(relay.others, names_);
+        return relay.detail.empty()
+                   ? fmt::format("{} {} {}", neighbour,
+                                 relay.others.size() > 1 ? "relay" : "relays", clients)
+                   : fmt::format("{} tries to relay {}, but {}", neighbour, clients, relay.detail);
+    }
+
+    // Empty for what is no action, and for a fencing.
+    std::string action_text(const topic& action) const {
+        switch (action.kind) {
+            case kind::relay:
+                return relay_text(action);
+            case kind::ring_closed:
+                return closing_text(action);
+            case kind::ring_stands_back:
+                return fmt::format("the ring stands back {}{}", between_text(action, names_),
+                                   because_text(action, tense::present));
+            case kind::standby:
+                return standby_text(action);
+            default:
+                return {};
+        }
+    }
+
+    std::string fencing_text(const fact& fencing) const {
+        const auto name = watch::name_of_node(fencing.node, names_);
+        const bool is_ours = fencing.reason == reason::deadline;
+        const auto because = because_text(fencing, tense::past);
+        if (fencing.is_in_force()) {
+            return is_ours ? fmt::format("{} is being fenced, as diskhb asked {}{}", name,
+                                         at(fencing.last_began_ms), because)
+                           : fmt::format("{} is being fenced", name);
+        }
+        if (!fencing.is_fenced()) {
+            return fmt::format("the fencing of {} failed {}{}", name, at(fencing.until_ms),
+                               in_brackets(fencing.detail));
+        }
+        return is_ours
+                   ? fmt::format("diskhb had {} fenced {}{}", name, at(fencing.until_ms), because)
+                   : fmt::format("{} was fenced {}", name, at(fencing.until_ms));
+    }
+
+    std::string carrying_text() const {
+        if (has_any(kind::on_ring)) {
+            return "the ring carries the cluster";
+        }
+        if (has_any(kind::duplicates)) {
+            return "the ring makes up for it";
+        }
+        return has_any(kind::peers_on_ring) ? "the ring carries that traffic between the nodes"
+                                            : "diskhb has taken no action";
+    }
+
+    const watch::node_names& names_;
+    const std::int64_t now_ms_;
+    std::vector<fact> in_force_;
+    std::vector<topic> topics_;               // of those
+    std::vector<topic> causes_;               // for which a node is away
+    std::map<std::uint32_t, fact> fencings_;  // the latest of each node that still matters
+    node_list subjects_;                      // of the faults that the line names
+    std::vector<std::string> clauses_;
+    present_story story_;
+};
+
+}  // namespace
+
+present_story present_of(const std::vector<control::node_record>& records,
+                         const watch::node_names& names, const std::vector<std::uint32_t>& unheard,
+                         std::int64_t now_ms) {
+    const auto all = outages_of(merge(records, names, now_ms).facts);
+    present_writer writer(names, now_ms);
+    for (const auto& each : all) {
+        if (each.is_in_force || &each == &all.back()) {
+            writer.take(each, unheard);
+        }
+    }
+    auto story = writer.write();
+    if (!all.empty() && story.line.empty()) {
+        story.last_outage = outage_line(story_of(all.back(), names));
+    }
+    return story;
+}
+
+}  // namespace diskhb::history
