@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <unistd.h>
+#include <cerrno>
 #include <cstdio>
 #include <future>
 #include <memory>
@@ -122,16 +123,6 @@ std::string copy_lines(const control::replication_status& copy) {
     return text;
 }
 
-std::string counter_lines(const control::named_counts& counters, const char* title) {
-    std::string lines;
-    for (const auto& [name, value] : counters) {
-        if (value != 0) {
-            lines += fmt::format("    {:<30}{:>16}\n", name, value);
-        }
-    }
-    return lines.empty() ? lines : fmt::format("  {}\n{}", title, lines);
-}
-
 std::string ring_lines(const control::ring_status& ring) {
     const auto state = ring_state_text(ring);
     auto text = fmt::format("\nring {}: {}\n", in_colour(colour::bold, ring.interface),
@@ -162,10 +153,6 @@ std::string ring_lines(const control::ring_status& ring) {
     text += copy_lines(ring.copy);
     text += peer_lines(ring);
     text += version_lines(ring, ring.peers, "  ");
-    text += counter_lines(ring.counters, "ring counters");
-    text += counter_lines(ring.packets, "interface counters");
-    text +=
-        counter_lines(ring.routed.value_or(control::named_counts()), "route interface counters");
     return text;
 }
 
@@ -239,7 +226,19 @@ cluster_answer ask_around(const status_command& command, const lazy_config& conf
     return answer;
 }
 
+// Another path that does not exist is a typing error, and a daemon may outlive its file.
+bool is_before_setup(const status_command& command) {
+    return command.config == daemon::config_path_default &&
+           command.socket == control_socket_default && access(command.config.c_str(), F_OK) != 0 &&
+           errno == ENOENT && access(command.socket.c_str(), F_OK) != 0 && errno == ENOENT;
+}
+
 int run_status(const status_command& command) {
+    if (!command.json && !command.cluster && is_before_setup(command)) {
+        fmt::print("{}: diskhb is not set up; begin with diskhb setup --volume LUN\n",
+                   in_colour(colour::bad, name_of(protection::none)));
+        return exit_no_daemon;
+    }
     const lazy_config config = std::async(std::launch::deferred, read_host_config, command.config);
     if (!command.json) {
         fmt::print("{}", folded(to_text(summary(command, config)), terminal_width()));
@@ -286,7 +285,7 @@ verb add_status(CLI::App& app) {
     CLI::App* const command = app.add_subcommand(
         "status", "Show whether the cluster is protected, and the state of each node");
     command->add_flag("-v,--verbose", options->verbose,
-                      "also show the rings, peers and counters of this node");
+                      "also show the rings, peers and paths of this node");
     add_socket_option(*command, options->socket);
     auto* const cluster =
         command->add_flag("--cluster", options->cluster,
