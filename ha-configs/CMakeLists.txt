@@ -48,7 +48,7 @@ function(install_page source destination)
 endfunction()
 install_page(${PROJECT_SOURCE_DIR}/README.md share/doc/diskhb)
 foreach(page CHANGELOG admin/by-hand admin/choosing admin/drill admin/faulty-network
-        admin/limits admin/messages admin/metrics admin/proxmox
+        admin/history admin/limits admin/messages admin/metrics admin/proxmox
         admin/operating admin/pacemaker admin/packages admin/peers admin/performance admin/relay
         admin/security admin/services admin/setup admin/standby admin/status admin/storage
         admin/suitable-storage admin/quorum-disk admin/troubleshooting admin/two-nodes admin/two-sites admin/without-corosync
