@@ -57,6 +57,7 @@ void ask_others(cluster_picture& picture, const host_config& config, const std::
         told.notes.merge(picture.notes);
         picture.notes = std::move(told.notes);
         picture.dlm.merge(told.dlm);
+        picture.records = std::move(told.records);
     } catch (const setup_error&) {
         // What the others know stays unknown.
     }

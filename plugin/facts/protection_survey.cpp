@@ -10,6 +10,7 @@
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/facts/node_survey.hpp"
 #include "plugin/group/group_agent.hpp"
+#include "plugin/group/own_record.hpp"
 #include "plugin/health/host_protection.hpp"
 #include "plugin/host/units.hpp"
 #include "plugin/net/netlink.hpp"
@@ -40,13 +41,32 @@ cluster_picture look_here(const host_config& config, const std::string& socket) 
     return ask_here(config, corosync::read_corosync_conf(config.corosync_conf), socket).cluster;
 }
 
+// Call it right after ask_others(), while the clocks of their records hold.
+void add_story(cluster_picture& picture, const std::string& socket) {
+    const auto now_ms = add_own_record(picture, socket);
+    // Without Corosync, the picture has this node under the id 0.
+    picture.records.back().node = picture.ring_node_id;
+    auto names = picture.names;
+    names.erase(0);
+    std::vector<std::uint32_t> unheard;
+    for (const auto& [node_id, name] : names) {
+        if (node_id != picture.ring_node_id && !picture.views.contains(node_id)) {
+            unheard.push_back(node_id);
+        }
+    }
+    picture.story = history::present_of(std::exchange(picture.records, {}), names, unheard, now_ms);
+}
+
 // Unset if nothing is wrong now. The others are asked only if this node sees a fault.
 std::optional<cluster_state> present_fault(cluster_picture& picture, const host_config& config,
-                                           const std::string& socket) {
+                                           const std::string& socket, bool with_story) {
     if (!picture.silence && !judge_cluster(picture).has_fault()) {
         return std::nullopt;
     }
     ask_others(picture, config, socket);
+    if (with_story) {
+        add_story(picture, socket);
+    }
     auto state = judge_cluster(picture);
     return state.level == protection::full ? std::nullopt : std::optional(std::move(state));
 }
@@ -110,6 +130,7 @@ cluster_check check_cluster(const host_config& config, const std::string& socket
         ask_others(picture, config, socket, with_others ? check_timeout : std::chrono::seconds(0));
         add_dlm_of_cluster(input);
     }
+    add_story(picture, socket);
     picture.notes[picture.local_node_id].check = check_node(input);
     return judge_all(picture, with_others);
 }
@@ -120,7 +141,8 @@ cluster_state survey_protection(const host_config& config, const std::string& so
         return check_hosts(config, socket).state;
     }
     auto picture = look_here(config, socket);
-    auto present = present_fault(picture, config, socket);
+    // The watch wants only the level.
+    auto present = present_fault(picture, config, socket, !is_watch);
     if (present && (present->level <= protection::planned || picture.silence)) {
         return std::move(*present);
     }
@@ -128,12 +150,15 @@ cluster_state survey_protection(const host_config& config, const std::string& so
     auto own = std::async(std::launch::async, check_in_child, std::cref(config), socket, is_watch,
                           timeout);
     ask_others(picture, config, socket, timeout);
+    if (!is_watch) {
+        add_story(picture, socket);
+    }
     picture.notes[picture.local_node_id].check = own.get();
     auto checked = judge_all(picture, true).state;
     if (!present && checked.level != protection::full) {
         // The checks may have waited for storage that has begun to hang, so the picture can be old.
         picture = look_here(config, socket);
-        present = present_fault(picture, config, socket);
+        present = present_fault(picture, config, socket, !is_watch);
     }
     if (present && present->level <= checked.level) {
         present->fencing = checked.fencing;

@@ -175,7 +175,9 @@ std::pair<int, std::string> for_nagios(const cluster_check& check) {
     // The daemons of a node in maintenance do not answer, which is no further error.
     if (level > protection::planned && first.how_bad == finding::severity::error) {
         code = 2;
-        text = first.line();
+        const auto& story = check.state.story;
+        text = story.empty() || first.line() == story ? first.line()
+                                                      : story + "; also, " + first.line();
     } else if (level == protection::unknown) {
         text = check.state.reason;
     }

@@ -71,7 +71,7 @@ std::vector<std::string> relay_findings(const control::ring_daemon_status& statu
                                         relay_text(port), port.addresses.front()));
         }
         if (!port.shortfall.empty()) {
-            found.push_back(fmt::format("the relay cannot keep the services on {}: {}", port.name,
+            found.push_back(fmt::format("the relay does not serve all clients of {}: {}", port.name,
                                         port.shortfall));
         }
     }
@@ -99,6 +99,23 @@ std::string copy_fault_of(const control::ring_status& ring) {
             behind_ms / 1000);
     }
     return error.empty() ? "" : "the copy to the other site fails: " + error;
+}
+
+// The medians cover a quarter of an hour, and so hide a volume that has just become slow.
+double slow_volume_ms_of(const control::ring_daemon_status& status) {
+    constexpr double slow_request_ms = 100;
+    constexpr double slow_lag_ms = 500;
+    double slowest_ms = 0;
+    for (const auto& ring : status.rings) {
+        const double request_ms = std::max({ring.io_pending_ms, ring.write_latency_us_p99 / 1000,
+                                            ring.read_latency_us_p99 / 1000});
+        slowest_ms = std::max(slowest_ms, request_ms >= slow_request_ms ? request_ms : 0);
+        for (const auto& peer : ring.peers) {
+            const double lag_ms = peer.lag_us_recent_most.value_or(0) / 1000;
+            slowest_ms = std::max(slowest_ms, lag_ms >= slow_lag_ms ? lag_ms : 0);
+        }
+    }
+    return slowest_ms;
 }
 
 std::vector<control::lost_link> lost_links_of(const control::ring_daemon_status& status,
@@ -245,6 +262,8 @@ void add_own_sight(cluster_picture& picture, const ring_answer& daemon,
     picture.views[own] = view_of(daemon, links, ring_links);
     picture.notes[own] = note_of(daemon, links);
     picture.unsealed = daemon.status ? unsealed_rings(*daemon.status) : std::vector<finding>();
+    picture.ring_node_id = daemon.status ? daemon.status->node : own;
+    picture.slow_volume_ms = daemon.status ? slow_volume_ms_of(*daemon.status) : 0;
     picture.unloaded_rings = ring_links;
     std::erase_if(picture.unloaded_rings, [&](unsigned link) {
         return links.others.empty() || links.others.front().links.at(link).enabled;

@@ -9,6 +9,7 @@
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/control/setup_output.hpp"
 #include "plugin/health/faults.hpp"
+#include "plugin/history/present.hpp"
 #include "plugin/model/answers.hpp"
 #include "plugin/model/event_text.hpp"
 #include "plugin/model/group_message.hpp"
@@ -35,6 +36,9 @@ struct cluster_picture {
 
     std::vector<unsigned> unloaded_rings;       // their links, which Corosync lacks on this node
     std::vector<control::node_record> records;  // of the nodes that have told theirs
+    history::present_story story;               // what they say; only for status and check
+    std::uint32_t ring_node_id = 0;             // as diskhbd knows it, also without Corosync
+    double slow_volume_ms = 0;  // how slow this node has lately found it; 0: not slow
 
     std::string name(std::uint32_t node_id) const { return watch::name_of_node(node_id, names); }
     answer disk_vote(std::uint32_t node_id) const;

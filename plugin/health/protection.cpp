@@ -67,14 +67,17 @@ class cluster_judge {
         judge_choices(false);  // a lost network is worse than a faulty one
         for (const auto& [node_id, note] : picture_.notes) {
             for (const auto& text : note.relay) {
-                add(protection::degraded, {advice, text, "", "network"});
+                // The relay's own problems begin with the name of their node.
+                add(protection::degraded, {advice, text, "", "network"},
+                    is_network_told() && !text.starts_with(picture_.name(node_id) + ": "));
             }
-            if (!note.ring_use.empty() && concerns_.empty()) {
-                add(protection::degraded, {advice, of(node_id, note.ring_use), "", "network"});
+            if (!note.ring_use.empty() && !has_concern()) {
+                add_of_network(protection::degraded,
+                               {advice, of(node_id, note.ring_use), "", "network"});
             }
         }
         // No fault goes unsaid.
-        if (concerns_.empty() && !faults_.all().empty()) {
+        if (!has_concern() && !faults_.all().empty()) {
             add(protection::degraded, {advice, faults_.all().begin()->text(picture_.names),
                                        "check the storage and its load", "storage"});
         }
@@ -82,6 +85,7 @@ class cluster_judge {
         state_.reason = fmt::format("cluster {} {}", printable(picture_.cluster_name),
                                     wants_ring_ ? "keeps running if its network fails"
                                                 : "has the vote of its quorum disk, and no ring");
+        tell_story();
         state_.add(std::move(concerns_));
         state_.local_node_id = picture_.local_node_id;
         state_.unsealed = picture_.unsealed;
@@ -92,9 +96,36 @@ class cluster_judge {
   private:
     using enum finding::severity;
 
-    void add(protection level, finding found) {
+    // `is_told`: the story says it better, so it only sets the level.
+    void add(protection level, finding found, bool is_told = false) {
         found.text = printable(found.text);
-        concerns_.push_back(std::move(found).leaving(level));
+        (is_told ? told_ : concerns_).push_back(std::move(found).leaving(level));
+    }
+    void add_of_network(protection level, finding found) {
+        add(level, std::move(found), is_network_told());
+    }
+    bool has_concern() const { return !concerns_.empty() || !told_.empty(); }
+    bool is_network_told() const { return picture_.story.is_of_network; }
+    bool is_told_away(std::uint32_t node_id) const {
+        return std::ranges::count(picture_.story.away, node_id) != 0;
+    }
+
+    // The story leads on every node, and is as bad as what it tells. It also leads a node's lack of
+    // quorum or Corosync, which only that node could put first.
+    void tell_story() {
+        state_.last_outage = picture_.story.last_outage;
+        state_.story = picture_.story.line;
+        if (state_.story.empty()) {
+            return;
+        }
+        finding story{advice, state_.story, "", is_network_told() ? "network" : "quorum"};
+        for (const auto& each : told_) {
+            story.how_bad = std::min(story.how_bad, each.how_bad);
+            story.at_best = std::min(story.at_best, each.level());
+        }
+        story.at_best = std::min(story.at_best, own_level_);
+        state_.reason = state_.story;
+        state_.add({story});
     }
     bool is_member(std::uint32_t node_id) const {
         return std::ranges::count(members_, node_id) != 0;
@@ -205,14 +236,16 @@ class cluster_judge {
             add(picture_.quorum->corosync.quorate ? protection::degraded : protection::none, wait);
         }
         if (picture_.silence) {
-            add(picture_.silence->how_bad == error ? protection::none : protection::unknown,
-                *picture_.silence);
+            own_level_ =
+                picture_.silence->how_bad == error ? protection::none : protection::unknown;
+            add(own_level_, *picture_.silence);
         } else if (faults_.has(fault_kind::no_quorum, picture_.local_node_id)) {
-            add(protection::none,
-                {error, picture_.name(picture_.local_node_id) + " has no quorum",
-                 picture_.wants_vote ? "see /usr/share/doc/diskhb/quorum-disk.md"
-                                     : "start the other nodes, or repair the network",
-                 "quorum"});
+            own_level_ = protection::none;
+            add(own_level_, {error, picture_.name(picture_.local_node_id) + " has no quorum",
+                             picture_.wants_vote ? "see /usr/share/doc/diskhb/quorum-disk.md"
+                             : is_network_told() ? ""
+                                                 : "start the other nodes, or repair the network",
+                             "quorum"});
         } else if (picture_.votes && picture_.wants_vote && !picture_.votes->has_device) {
             add(protection::degraded,
                 {error, "the running Corosync lacks the quorum device of corosync.conf",
@@ -230,7 +263,7 @@ class cluster_judge {
 
     void judge_services() {
         if (!picture_.evidence.empty()) {
-            add(protection::degraded, {advice, picture_.evidence, "", "network"});
+            add_of_network(protection::degraded, {advice, picture_.evidence, "", "network"});
         }
     }
 
@@ -248,10 +281,11 @@ class cluster_judge {
             if (of_standing_back) {
                 // The text then says when the ring opens.
                 const bool only_waits = note.is_ring_closed && is_network_whole();
-                add(protection::none,
-                    {error, text, only_waits ? "" : "repair the network", "network"});
+                add_of_network(protection::none,
+                               {error, text, only_waits ? "" : "repair the network", "network"});
             } else {
-                add(protection::degraded, {advice, text, "repair the network", "network"});
+                add_of_network(protection::degraded,
+                               {advice, text, "repair the network", "network"});
             }
         }
     }
@@ -277,7 +311,7 @@ class cluster_judge {
                 (each.node < each.other || !faults_.has(each.kind, each.other, each.node))) {
                 add(protection::degraded,
                     {error, each.text(picture_.names),
-                     "let the firewalls accept UDP on it, or run diskhb setup --apply", "ring"});
+                     unconnected_fix("run diskhb check, or diskhb setup --apply"), "ring"});
             }
         }
     }
@@ -347,7 +381,10 @@ class cluster_judge {
             {unknown, picture_.name(node_id) + " is not a member, and may be down",
              is_heard(node_id) ? "repair its network, or start Corosync there if it is stopped"
                                : "start Corosync there",
-             "quorum"});
+             "quorum"},
+            std::ranges::count(picture_.story.nodes, node_id) != 0 ||
+                (is_network_told() && own_level_ == protection::none &&
+                 std::ranges::count(picture_.story.nodes, picture_.local_node_id) != 0));
         return {
             node_id, picture_.name(node_id), "down", "down", is_heard(node_id) ? "ok" : not_known,
             "-"};
@@ -374,11 +411,13 @@ class cluster_judge {
                                 !lacks_quorum_daemon(node_id);
         if (faults_.has(fault_kind::no_vote, node_id) && !is_in_maintenance(node_id) &&
             !is_waiting) {
-            add(protection::degraded, {error, row.name + " has no vote of the quorum disk",
-                                       lacks_quorum_daemon(node_id)
-                                           ? "start diskhb-quorumd there, or read its journal"
-                                           : "check its storage, or run diskhb setup --apply there",
-                                       "quorum"});
+            add(protection::degraded,
+                {error, row.name + " has no vote of the quorum disk",
+                 lacks_quorum_daemon(node_id)
+                     ? "start diskhb-quorumd there, or read its journal"
+                     : "check its storage, or run diskhb setup --apply there",
+                 "quorum"},
+                is_told_away(node_id));
         }
         const auto word = [](way_state state) {
             return way_words.at(static_cast<std::size_t>(state));
@@ -438,9 +477,20 @@ class cluster_judge {
                 ? row.name + " has lost its network"
                 : fmt::format("{} has no network to {}", row.name,
                               watch::names_of_nodes(gaps(row.node, by_network), picture_.names));
-        add(is_carried ? protection::degraded : protection::none,
+        add_of_network(
+            is_carried ? protection::degraded : protection::none,
             {is_carried ? advice : error, what + (is_carried ? " and runs only on the ring" : ""),
              "repair the network", "network"});
+    }
+
+    // A slow volume delays knet's pings. Whether a firewall drops them, only the check can tell.
+    std::string unconnected_fix(const std::string& otherwise) const {
+        return picture_.slow_volume_ms > 0
+                   ? fmt::format(
+                         "the volume is slow, and has lately taken up to {:.0f} ms: check "
+                         "the storage and its load",
+                         picture_.slow_volume_ms)
+                   : otherwise;
     }
 
     // Without a view of its own, the node may run no diskhbd, and another host is heard in its
@@ -453,11 +503,12 @@ class cluster_judge {
             {error,
              picture_.name(node_id) +
                  " is heard over the volume, but Corosync has no connection over the ring",
-             view(node_id) == nullptr ? "run diskhb setup --apply there, which finds another host "
-                                        "in its slot, or let the firewall accept UDP"
-                                      : "check that corosync.conf has the same addresses on all "
-                                        "nodes and that the firewall allows UDP",
-             "ring"});
+             unconnected_fix(
+                 view(node_id) == nullptr
+                     ? "run diskhb setup --apply there, which finds another host in its slot"
+                     : "diskhb check looks for a cause in the set-up of each node"),
+             "ring"},
+            is_told_away(node_id));
     }
 
     // Adds nothing if another finding has the cause.
@@ -490,7 +541,8 @@ class cluster_judge {
             } else {
                 add(protection::none,
                     {error, name + " is not heard over the volume",
-                     "check its storage, or run diskhb setup --apply there", "ring"});
+                     "check its storage, or run diskhb setup --apply there", "ring"},
+                    is_told_away(node_id));
             }
         }
     }
@@ -500,6 +552,8 @@ class cluster_judge {
     const bool wants_ring_;  // a quorum disk alone is a set-up too
     std::vector<std::uint32_t> members_;
     std::vector<finding> concerns_;
+    std::vector<finding> told_;
+    protection own_level_ = protection::full;  // for this node's lack of quorum or Corosync
     cluster_state state_;
 };
 
@@ -513,7 +567,8 @@ void cluster_state::add(std::vector<finding> more) {
     std::ranges::stable_sort(more, {}, &finding::level);
     if (!more.empty() && more.front().level() < level) {
         level = more.front().level();
-        reason = more.front().line();
+        const auto line = more.front().line();
+        reason = story.empty() || line == story ? line : story + "; also, " + line;
         findings.insert(findings.begin(), more.front());
     }
     std::ranges::copy_if(more, std::back_inserter(findings), [&](const finding& each) {
@@ -543,10 +598,16 @@ std::string to_text(const cluster_state& state) {
     }
     auto text = headline(state) + (state.rows.empty() ? "" : rows.text(0));
     // Five nodes fit 24 lines.
-    const std::size_t findings_shown =
-        4U - (state.forbids_stop ? 1U : 0U) - (state.fencing.empty() ? 0U : 1U);
-    for (std::size_t index = 1; index < std::min(state.findings.size(), findings_shown); ++index) {
-        text += "also: " + state.findings[index].line() + "\n";
+    const std::size_t further_shown =
+        3U - (state.forbids_stop ? 1U : 0U) - (state.fencing.empty() ? 0U : 1U);
+    std::vector<std::string> further;
+    for (const auto& each : state.findings) {
+        if (&each != &state.findings.front() && each.line() != state.story) {
+            further.push_back(each.line());
+        }
+    }
+    for (std::size_t index = 0; index < std::min(further.size(), further_shown); ++index) {
+        text += "also: " + further[index] + "\n";
     }
     if (state.forbids_stop) {
         text += in_colour(colour::bad, "stop no node") +
@@ -559,7 +620,8 @@ std::string to_text(const cluster_state& state) {
         const auto worst = std::ranges::min(state.unsealed, {}, &finding::how_bad);
         text += fmt::format("{}: {}\n", name_of(worst.how_bad), printable(worst.text));
     }
-    return text + (state.findings.size() > findings_shown ? "diskhb check lists more\n" : "");
+    text += further.size() > further_shown ? "diskhb check lists more\n" : "";
+    return text + (state.last_outage.empty() ? "" : "last outage: " + state.last_outage + "\n");
 }
 
 }  // namespace diskhb::cli

@@ -17,6 +17,9 @@ struct cluster_state {
     std::uint32_t local_node_id = 0;
     bool forbids_stop = false;  // for lack of the disk's vote; many findings must not hide that
 
+    std::string story{};  // what the episodes say; every reason begins with it
+    std::string last_outage{};
+
     // The worst finding sets the level; of equal ones, the first gives the reason.
     void add(std::vector<finding> more);
     bool has_fault() const { return level <= protection::degraded; }
@@ -28,7 +31,7 @@ cluster_state judge_cluster(const cluster_picture& picture);
 // The level and the reason, in one line.
 std::string headline(const cluster_state& state);
 
-// The headline, a row for each node, and a few further findings.
+// The headline, a row for each node, a few further findings, and the last outage.
 std::string to_text(const cluster_state& state);
 
 }  // namespace diskhb::cli

@@ -299,7 +299,7 @@ present_story present_of(const std::vector<control::node_record>& records,
         }
     }
     auto story = writer.write();
-    if (!all.empty() && story.line.empty()) {
+    if (!all.empty() && !all.back().is_in_force && story.line.empty()) {
         story.last_outage = outage_line(story_of(all.back(), names));
     }
     return story;

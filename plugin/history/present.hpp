@@ -14,7 +14,7 @@ struct present_story {
     bool is_of_network = false;  // it tells a fault of the network, or what diskhb does then
     std::vector<std::uint32_t> nodes{};  // that it accounts for
     std::vector<std::uint32_t> away{};   // those of them that are lost or fenced
-    std::string last_outage{};           // in one line; empty if there is none, or `line` tells it
+    std::string last_outage{};           // in one line; empty if there is none, or it is not over
 };
 
 // `unheard`: the nodes that do not answer now, ascending.

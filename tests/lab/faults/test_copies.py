@@ -67,11 +67,11 @@ def told(lab, report):
     report.step("the port of an idle node loses a tenth")
     began = time.monotonic()
     lab.lose("n1", 10)
-    wait_status(first, r"^degraded: .* loses \d+ % of Corosync's packets")
+    wait_status(first, r"^degraded: .* loses [^;]*\d+ %")
     report.expect_within("degraded after", (time.monotonic() - began) * 1000, 5000)
     meter = Meter(lab)
     expect_flow(report, meter, 5)
-    share = int(wait_status(first, r"from eth0 to \S+ loses (\d+) %")[1])
+    share = int(wait_status(first, r"^degraded: the network on eth0 loses packets between n1 and [^;]*\((\d+) %\); the ring makes up for it")[1])
     report.check(5 <= share <= 20, f"the status says {share} %")
     report.check("% of Corosync's packets" in first.log_text("/var/log/diskhbd.log"), "the journal lacks the share")
     metrics = diskhb(first, "metrics").stdout

@@ -77,7 +77,7 @@ def check_words(lab, report, port):
     report.check_law(lab.first.daemon_status()["paths"]["port"] == port, "the relay hides the fault of the port")
     for node in lab.nodes:
         said = " ".join(diskhb(node, "status").stdout.split())
-        report.check(said.startswith("degraded") and words in said, f"the status on {node.name}: {said}")
+        report.check(said.startswith("degraded: n1 has ") and f"; {neighbour.name} relays its clients" in said, f"the status on {node.name}: {said}")
     for node in (lab.first, neighbour):
         report.check(words in node.log_text("/var/log/diskhbd.log"), f"the log of {node.name} does not name the relay")
         report.check(f'neighbour="{neighbour.name}",interface="eth0"}} 4' in diskhb(node, "metrics").stdout, f"the metrics of {node.name}")

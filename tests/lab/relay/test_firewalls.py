@@ -99,7 +99,7 @@ def ufw(lab, report):
     for host, address in ((second, OWN), (lab.campus.far, FLOATING[0])):
         wait_until(lambda host=host, address=address: connect(host, address, OPEN) == "open", 30, f"{host.name} to reach the service")
         report.check_law(connect(host, address, CLOSED) == "silent", f"a closed port is open for {host.name}")
-    wait_status(first, "n2 relays for n1")
+    wait_status(first, "n2 relays its clients")
 
     report.step("the rule of version 0.5.0")
     first.run(["ufw", "prepend", "allow", "in", "on", "dhb0r"])

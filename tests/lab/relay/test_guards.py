@@ -38,7 +38,7 @@ def firewall(lab, report):
         report.check(all(connect(far, address) == "open" for address in FLOATING), "an open port is not reached")
         first.run(["nft", rules])
         if rules in EVADED:
-            wait_status(first, "^degraded: the cluster has lost its network.* stays off .* table shut")
+            wait_status(first, "^degraded: n1 has no carrier on eth0.* stays off .* table shut")
         report.check_law(all(connect(far, address) == "silent" for address in FLOATING), f"a packet has evaded {rules}")
         first.run(["nft", "flush ruleset"])  # diskhbd must restore its own
         wait_until(lambda: all(answers(far, address) for address in FLOATING), 15, "the relay")

@@ -163,13 +163,13 @@ def second_nic(lab, report):
     report.check(answers(client, SECOND[0]), "the client is not served")
     report.check_law(not answers(first, SECOND[1]), "a ping rule would not see that the NIC is lost")
     for node in lab.nodes:
-        wait_status(node, "^degraded: n2 relays for n1")
+        wait_status(node, "^degraded: n1 has no carrier on eth1; n2 relays its clients")
         report.check('diskhb_relay_proven{' in diskhb(node, "metrics").stdout, f"the metrics of {node.name} lack the proof")
 
     report.step("the switch drops what the neighbour sends for others")
     lab.hub_run(["nft", "table netdev guard { chain in { type filter hook ingress device other2 priority 0; ip saddr != 10.78.0.2 drop; }; }"])
     for node in lab.nodes:
-        wait_status(node, "^degraded: .*n2 tries to relay for n1")
+        wait_status(node, "^degraded: n1 has no carrier on eth1; n2 tries to relay its clients")
     report.check_law("n2 relays" not in diskhb(first, "status").stdout, "the status says that the relay works")
     lab.hub_run(["nft", "delete table netdev guard"])
     wait_proven(first, "eth1")
@@ -223,7 +223,7 @@ def left_out(lab, report):
         expect("")
         lab.node(node).run(["sh", "-ec", script])
         expect(words)
-        wait_status(second, f"the relay cannot keep the services on n1: .*{words}")
+        wait_status(second, f"n2 tries to relay its clients, but .*{words}")
         lab.node(node).run(["sh", "-ec", undo])
     first.run(["ip", "route", "add", "default", "via", "10.77.0.253", "table", "100"])
     expect("several routing tables")

@@ -108,7 +108,7 @@ def status(lab, report):
     second.run(["rm", "/usr/sbin/pcs"])
     report.step("no network")
     lab.cut("n1")
-    wait_for_status(first, "^degraded: n1 has lost")
+    wait_for_status(first, "^degraded: n1 has no carrier on eth0")
     for words in (["check", "--local"], ["setup", "--check"]):
         typed(first, *words, code=1)
     typed(first, "metrics", says='protection{state="protected"} 0')

@@ -79,13 +79,13 @@ def close(lab, report):
     first, _, third = lab.nodes
     lab.cut(third.name)
     wait_until(lambda: len(first.members()) == 2, 30, "the ring to close")
-    report.check("the ring is closed to n3" in said(report, first, "status"), "the status does not name the closed ring")
+    report.check("n3 has no carrier on eth0; the ring to n3 was closed at" in said(report, first, "status"), "the status does not name the closed ring")
     report.check("firewall" not in said(report, first, "check", code=1), "the check blames a firewall")
     lab.heal()
     wait_until(lambda: len(first.members()) == 3, 30, "the network to join the nodes")
     wait_until(lambda: "the ring opens in" in status_of(first), 15, "the status to see the repair", 0.5)
     text = said(report, first, "status") + said(report, first, "check", code=1)
-    report.check("the ring is closed" in text and "firewall" not in text, "the closed ring is blamed on something else")
+    report.check("the ring to n3 was closed" in text and "firewall" not in text, "the closed ring is blamed on something else")
     report.check(text.startswith("not protected") and "repair the network" not in text, "the status is wrong after the repair")
     expect(lab, report, "close", "the repair of the network")
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Brings five nodes into six states. In each, `diskhb status` must print on a terminal of 80 columns
-what the manual shows, and the checks and the guards must agree with it."""
+what the manual or this file shows, and the checks and the guards must agree with it."""
 import os
 import re
 import textwrap
@@ -16,6 +16,29 @@ PAGE = os.path.join(SOURCE, "diskhb/doc/admin/status.md")
 VOLUME = "/run/lun"
 LOSS = "add table netdev loss; add chain netdev loss in { type filter hook ingress device eth0 priority 0; };" \
        " add rule netdev loss in numgen random mod 100 < 25 drop"
+NOT_SET_UP = "not protected: diskhb is not set up; begin with diskhb setup --volume LUN\n"
+NOT_IN_MANUAL = {
+    "no vote": """\
+degraded: n3 has no vote of the quorum disk;
+    start diskhb-quorumd there, or read its journal
+  node       network  ring  volume  vote
+  n1 (here)  ok       ok    ok      yes
+  n2         ok       ok    ok      yes
+  n3         ok       ok    ok      no
+  n4         ok       ok    ok      yes
+  n5         ok       ok    ok      yes
+stop no node: those without the disk's vote would lose their quorum
+""",
+    "faulty network": """\
+degraded: the network on eth0 loses packets between n3 and the other nodes
+    (25 %); the ring makes up for it; repair the network
+  node       network  ring  volume  vote
+  n1 (here)  ok       ok    ok      yes
+  n2         ok       ok    ok      yes
+  n3         faulty   ok    ok      yes
+  n4         ok       ok    ok      yes
+  n5         ok       ok    ok      yes
+"""}
 
 
 def without_figures(text):
@@ -28,15 +51,15 @@ def in_manual(state):
 
 
 def expect(report, node, state, nagios):
-    shown = []
+    shown, expected = [], NOT_IN_MANUAL.get(state) or in_manual(state)
 
     def is_shown():
         on_terminal = "stty cols 80; NO_COLOR=1 diskhb status"
         shown.append(node.run(["script", "-qec", on_terminal, "/dev/null"], check=False, timeout_s=60).stdout)
-        return without_figures(shown[-1]) == without_figures(in_manual(state))
+        return without_figures(shown[-1]) == without_figures(expected)
     report.step(state)
     try:
-        wait_until(is_shown, 90, f"the status that the manual shows for '{state}'", 1)
+        wait_until(is_shown, 90, f"the expected status for '{state}'", 1)
     except LabError as error:
         report.check(False, str(error))
     print(textwrap.indent(shown[-1], "    "), flush=True)
@@ -55,6 +78,8 @@ def body(lab, report):
     lab.install()
     for node in lab.nodes:
         node.run(["ln", "-s", lab.volume.path(node), VOLUME])
+    done = diskhb(first, "status")
+    report.check((done.returncode, done.stdout + done.stderr) == (8, NOT_SET_UP), f"before the set-up: {done.stdout}{done.stderr}")
     done = diskhb(first, "setup", "--volume", VOLUME, "--quorum", "--seconds", "0", "--apply")
     report.check(done.returncode == 0, done.stdout + done.stderr)
     expect(report, first, "healthy", 0)
@@ -94,10 +119,11 @@ def body(lab, report):
     expect(report, second, "no network", 1)
     lab.heal()
     recover(lab)
+    wait_until(lambda: re.search(r"\nlast outage: .*n2 had no carrier on eth0.*\n$", diskhb(first, "status").stdout), 10, "the last outage", 1)
 
     report.step("a fault between two other nodes")
     lab.cut("n4|n5")
-    wait_until(lambda: "n4 has no network to n5" in diskhb(first, "status").stdout, 30, "the status to show it", 1)
+    wait_until(lambda: "n4 and n5 cannot reach each other on eth0" in diskhb(first, "status").stdout, 30, "the status to show it", 1)
     for words in (["maintenance", "on"], ["setup", "--remove", "--apply"], ["check", "--ring-idle"]):
         done = diskhb(first, *words)
         report.check(done.returncode == 10 and "n4 and n5 depend on the ring" in done.stderr, f"{words}: {done.stdout}{done.stderr}")

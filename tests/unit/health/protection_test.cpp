@@ -198,6 +198,11 @@ TEST_F(protection_test, never_improves_the_level_for_a_further_fault) {
             }
         }
         ASSERT_LE(levels.emplace_back(checked().state.level), at_best) << chosen << ": " << text();
+        const int code = nagios();
+        picture_.story = {"the story", true, {1, 2, 3, 4, 5}, {3, 5}};
+        ASSERT_EQ(checked().state.level, levels.back()) << chosen << ": " << text();
+        ASSERT_EQ(nagios(), code) << chosen;
+        ASSERT_THAT(checked().state.reason, StartsWith("the story")) << chosen;
     }
 }
 
@@ -206,6 +211,70 @@ TEST_F(protection_test, names_a_lost_network_before_a_faulty_one) {
     picture_.notes[1].faulty = {3};
     cut(2, &watch::node_view::on_network);
     EXPECT_THAT(first_line(), StartsWith("degraded: n2 has lost its network"));
+}
+
+TEST_F(protection_test, lets_the_story_replace_what_it_tells) {
+    cut(2, &watch::node_view::on_network);
+    picture_.evidence = "n2 has no carrier";
+    picture_.notes[2].relay = {"n1 relays for n2", "n2: the relay stays off on eth1"};
+    picture_.story = {"the story", true, {1, 2}};
+    EXPECT_EQ(first_line(), "degraded: the story\n");
+    EXPECT_THAT(text(), testing::EndsWith("yes\nalso: n2: the relay stays off on eth1\n"));
+    EXPECT_EQ(row(2), "lost ok ok yes");
+    EXPECT_EQ(for_nagios(checked()).second, "DISKHB WARNING - degraded: the story\n");
+}
+
+TEST_F(protection_test, gives_no_advice_for_a_node_that_the_story_has_fenced) {
+    silence(5);
+    cut(5, &watch::node_view::on_network);
+    picture_.views.erase(5);
+    picture_.story = {"the story", true, {5}, {5}};
+    EXPECT_EQ(first_line(), "not protected: the story\n");
+    EXPECT_THAT(text(), Not(HasSubstr("also")));
+    votes_.members.erase(5);
+    EXPECT_EQ(first_line(), "degraded: the story\n");
+    EXPECT_THAT(text(), Not(HasSubstr("start Corosync")));
+    votes_.members.erase(4);
+    EXPECT_THAT(text(), HasSubstr("also: n4 is not a member"));
+}
+
+TEST_F(protection_test, tells_the_same_story_without_quorum_or_corosync) {
+    picture_.story = {"the story", true, {1}};
+    votes_.is_quorate = false;
+    votes_.members = {{1, 1}};
+    EXPECT_EQ(first_line(), "not protected: the story\n");
+    EXPECT_THAT(text(),
+                testing::AllOf(HasSubstr("also: n1 has no quorum"), Not(HasSubstr("start"))));
+    picture_.silence = {finding::severity::error, "Corosync is not running"};
+    EXPECT_EQ(text(), "not protected: the story\nalso: Corosync is not running\n");
+}
+
+TEST_F(protection_test, lets_no_story_hide_what_is_worse) {
+    cut(2, &watch::node_view::on_network);
+    picture_.story = {"the story", true, {2}};
+    votes_.voters.erase(3);
+    EXPECT_THAT(for_nagios(checked()).second,
+                HasSubstr("CRITICAL - the story; also, n3 has no vote"));
+    picture_.is_unfinished = true;
+    EXPECT_THAT(first_line(), StartsWith("not protected: the story; also, a set-up or a removal"));
+    EXPECT_THAT(text(), Not(HasSubstr("also: the story")));
+}
+
+TEST_F(protection_test, ends_with_the_last_outage) {
+    picture_.story.last_outage = "an outage";
+    EXPECT_THAT(text(), testing::AllOf(StartsWith("protected: cluster tide"),
+                                       testing::EndsWith("\nlast outage: an outage\n")));
+}
+
+TEST_F(protection_test, names_a_slow_volume_and_blames_no_firewall_without_evidence) {
+    cut(3, &watch::node_view::on_ring);
+    EXPECT_THAT(text(), testing::AllOf(Not(HasSubstr("firewall")), Not(HasSubstr("slow"))));
+    ring_answer daemon;
+    daemon.status.emplace().rings.emplace_back().write_latency_us_p99 = 400'000;
+    cluster_picture own;
+    add_own_sight(own, daemon, {}, {1});
+    picture_.slow_volume_ms = own.slow_volume_ms;
+    EXPECT_THAT(first_line(), HasSubstr("the volume is slow, and has lately taken up to 400 ms"));
 }
 
 TEST_F(protection_test, calls_a_healthy_cluster_protected) {
