@@ -9,7 +9,7 @@ each_by_itself(pacemaker_state.cpp)
 set_target_properties(diskhb-pacemaker-state PROPERTIES OUTPUT_NAME pacemaker-state)
 target_include_directories(diskhb-pacemaker-state PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/diskhb)
 target_link_libraries(diskhb-pacemaker-state PRIVATE
-    diskhb_common Boost::headers PkgConfig::pacemaker_api nlohmann_json::nlohmann_json)
+    diskhb_tools Boost::headers PkgConfig::pacemaker_api nlohmann_json::nlohmann_json)
 # Do not use Pacemaker's deprecated interfaces.
 target_compile_definitions(diskhb-pacemaker-state PRIVATE PCMK_ALLOW_DEPRECATED=0)
 # Pacemaker's .pc files list more libraries than this program uses, so link only the necessary ones.

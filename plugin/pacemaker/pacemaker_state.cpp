@@ -24,6 +24,7 @@
 
 #include "plugin/control/pacemaker_status.hpp"
 #include "plugin/host/programs.hpp"
+#include "plugin/model/pacemaker_fencing.hpp"
 
 namespace diskhb::pacemaker {
 
@@ -169,74 +170,12 @@ control::cib_status ask_cib() {
     return result;
 }
 
-constexpr std::size_t fencing_events_max = 32;
-constexpr std::chrono::seconds history_timeout{8};  // before this program's alarm
-
-// "2026-03-01 12:00:00Z"; some releases add fractions of a second.
-std::optional<std::int64_t> seconds_of(const std::string& text) {
-    std::tm time{};
-    if (strptime(text.c_str(), "%Y-%m-%d %H:%M:%S", &time) == nullptr) {
-        return std::nullopt;
-    }
-    return timegm(&time);
-}
-
-// A pending event has the number of the fencer's state.
-std::string state_of(const xmlNode* event) {
-    auto status = attribute(event, "status");
-    if (status == "pending") {
-        const auto number = attribute(event, "extended-status");
-        return number == "0" ? "querying" : number == "3" ? "duplicate" : "executing";
-    }
-    return status == "success" ? "completed" : status;
-}
-
-control::fencing_event event_of(const xmlNode* entry) {
-    const auto of = [&](const char* name) { return attribute(entry, name); };
-    control::fencing_event event{of("target"), of("action"), state_of(entry),   of("delegate"),
-                                 of("origin"), of("client"), of("exit-reason"), {}};
-    if (const auto completed = seconds_of(attribute(entry, "completed"))) {
-        event.completed_at_s = *completed;
-    }
-    return event;
-}
-
-// The newest events first. Pacemaker 2.1 and 3.0.1 have no function for them in common.
 control::fencing_status ask_fencer() {
-    control::fencing_status result;
+    constexpr std::chrono::seconds history_timeout{8};  // before this program's alarm
     const char* const path = secure_getenv("PATH");
-    const auto xml =
-        daemon::run_one({{"env", "TZ=UTC0",
-                          "PATH=" + std::string(path != nullptr ? path : "/usr/bin") + ":/usr/sbin",
-                          "stonith_admin", "--history", "*", "--verbose", "--timeout", "3",
-                          "--output-as", "xml"}},
-                        history_timeout)
-            .output;
-    const std::unique_ptr<xmlDoc, void (*)(xmlDoc*)> document(
-        xmlReadMemory(xml.data(), static_cast<int>(xml.size()), nullptr, nullptr,
-                      XML_PARSE_NONET | XML_PARSE_NOERROR),
-        xmlFreeDoc);
-    const xmlNode* const root = document ? xmlDocGetRootElement(document.get()) : nullptr;
-    const auto status =
-        root == nullptr ? std::vector<const xmlNode*>() : elements_at(root, "status");
-    if (status.empty()) {
-        result.error = "stonith_admin is missing, or did not respond";
-        return result;
-    }
-    result.connected = attribute(status.front(), "code") == "0";
-    if (!result.connected) {
-        result.error = attribute(status.front(), "message");
-    }
-    // The list has another name in each release.
-    std::ranges::transform(elements_at(root, "*/fence_event"), std::back_inserter(result.history),
-                           event_of);
-    // Newest first; pending actions count as the newest.
-    std::ranges::stable_sort(result.history, [](const auto& one, const auto& other) {
-        return other.completed_at_s &&
-               (!one.completed_at_s || *one.completed_at_s > *other.completed_at_s);
-    });
-    result.history.resize(std::min(result.history.size(), fencing_events_max));
-    return result;
+    const auto words = model::fencing_history_command(path != nullptr ? path : "/usr/bin");
+    return model::fencing_status_in(
+        model::xml_node(daemon::run_one({words}, history_timeout).output));
 }
 
 }  // namespace
