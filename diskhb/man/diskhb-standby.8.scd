@@ -24,7 +24,11 @@ After *diskhb setup --standby*, it asks diskhbd(8) which nodes are cut off, and
 - asks for the STONITH of that node if it is not empty after *stop_deadline_s*;
 - ends a diskhb-copyd that has outlasted this standby, if Pacemaker has not started its resource 30 s later.
 
-Each event is one line of *journalctl -u diskhb-standby*. _services.md_ of the documentation has the rule.
+_services.md_ of the documentation has the rule.
+
+On every node, the unit reports each standby of diskhb and each fencing, whoever has asked for it: to the journal with a MESSAGE_ID, and to diskhbd(8), from
+which *diskhb history*, the hook and the metrics have it. It reads the history of Pacemaker's fencer at its start, and whenever the fencer announces a change.
+A fenced node learns of its fencing from the others if its Pacemaker starts within an hour, and logs that without an id.
 
 # NODE ATTRIBUTES
 
@@ -54,7 +58,7 @@ A standby that you have set has no deadline, and neither has the stop of a resou
 
 The request obeys the cluster properties _stonith-enabled_, _stonith-action_, _stonith-timeout_ and _stonith-max-attempts_, or
 their _fencing-_ names since Pacemaker 3.0.2. Each node counts its own attempts. The request skips _pcmk\_delay\_base_,
-_pcmk\_delay\_max_ and _priority-fencing-delay_, because the other node does not fence back.
+_pcmk\_delay\_max_ and _priority-fencing-delay_, because the other node does not fence back. Pacemaker's history shows it with the client _stonith\_admin.diskhb_.
 
 Pacemaker can learn of the fencing 0.2 s after it has lost the node, and would fence the node again meanwhile. So the unit first adds
 _transition-delay_=400ms to the cluster properties, in a set of its own with the id _diskhb-fencing_. It removes that set when the
@@ -78,6 +82,9 @@ systemd starts it again.
 
 _/run/diskhb-standby/memory_
 	The deadlines and the last outage, for the next process. While the file exists, diskhbd expects to hear from the unit.
+
+_/run/diskhb-standby/episodes_
+	The standbys and fencings of the last day, so that the next process reports none twice.
 
 _/run/diskhb-standby/RESOURCE.result_
 	What the monitor of that resource reports to Pacemaker: the reason why it is degraded, or an empty line. Without the file, the monitor asks diskhb(8).

@@ -96,6 +96,26 @@ bool is_sent_away(const xml_node& cib, const std::string& resource, const std::s
         });
 }
 
+// crm_mon shows no node for a resource that is stopping, and a failed stop as unmanaged. STONITH
+// would bring no client its service back for fence devices, our agents and unmanaged resources.
+std::vector<std::string> services_on(const xml_node& state, const xml_node& cib,
+                                     std::uint32_t node_id) {
+    std::set<std::string> found;
+    for (const xml_node& each : cib.all(fmt::format(
+             "/cib/status/node_state[@id='{}']/{}[(@op-status='-1' and @operation!='monitor') or "
+             "(@operation='stop' and @rc-code!='0')]/..",
+             node_id, history_path))) {
+        found.insert(each["id"]);
+    }
+    for (const xml_node& each : state.all(fmt::format(
+             "resources//resource[@managed='true'][not(starts-with(@resource_agent,'stonith:') or "
+             "contains(@resource_agent,':diskhb:'))][node/@id='{}']",
+             node_id))) {
+        found.insert(each["id"]);
+    }
+    return {found.begin(), found.end()};
+}
+
 }  // namespace
 
 std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const xml_node& cib) {
@@ -108,24 +128,16 @@ std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const x
     const bool is_frozen = state.has("summary/cluster_options[@maintenance-mode='true']");
     const auto ours = nodes_in_our_standby(cib);
     const auto transient = nodes_with(cib, std::string("transient_attributes/*/") + true_standby);
-    // crm_mon shows no node for a resource that is stopping, and a failed stop as unmanaged.
     const auto pending = fmt::format("{}[@op-status='-1']", history_path);
     const auto stops = pending + "[contains('stop demote migrate_to',@operation)]";
     const auto stopping = nodes_with(cib, stops);
-    auto busy = nodes_with(
-        cib, fmt::format("{}[@operation!='monitor'] or {}[@operation='stop'][@rc-code!='0']",
-                         pending, history_path));
-    // STONITH would bring no client its service back for the others.
-    for (const auto& id : state.values("resources//resource[@managed='true']"
-                                       "[not(starts-with(@resource_agent,'stonith:') or "
-                                       "contains(@resource_agent,':diskhb:'))]"
-                                       "/node/@id")) {
-        busy.insert(count_in(id));
-    }
     for (const xml_node& node : state.all("nodes/node[@type='member']")) {
         const auto is = [&](const char* name) { return node[name] == "true"; };
         const auto id = count_in(node["id"]);
         found.names[id] = node["name"];
+        if (is("online")) {
+            found.services[id] = services_on(state, cib, id);
+        }
         const bool is_moving = std::ranges::any_of(
             cib.values(fmt::format("/cib/status/node_state[@id='{}']/{}/../@id", id, stops)),
             [&](const std::string& resource) { return is_sent_away(cib, resource, node["name"]); });
@@ -136,13 +148,26 @@ std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const x
              .is_standby = (is("standby") && !is("pending")) || transient.contains(id),
              .has_our_standby = ours.contains(id),
              .is_in_maintenance = is_frozen || is("maintenance"),
-             .runs_services = is("online") && busy.contains(id),
+             .runs_services = is("online") && !found.services.at(id).empty(),
              .is_joining = is("pending"),
              .is_stopping = is("online") && stopping.contains(id),
              .is_lost = !is("online") && is("expected_up"),
              .is_moving = is_moving});
     }
     return found;
+}
+
+std::map<std::uint32_t, std::string> node_names_in(const xml_node& cib) {
+    std::map<std::uint32_t, std::string> names;
+    for (const xml_node& node : cib.all("/cib/configuration/nodes/node[not(@type='remote')]")) {
+        names[count_in(node["id"])] = node["uname"];
+    }
+    return names;
+}
+
+// Pacemaker 2.1.5 writes "true"; later releases write since when, or 0.
+std::set<std::uint32_t> members_in(const xml_node& cib) {
+    return nodes_with(cib, "not(@remote_node='true') and (@in_ccm='true' or @in_ccm>0)");
 }
 
 bool is_in_standby(const xml_node& cib, std::uint32_t node_id) {

@@ -18,12 +18,19 @@ inline constexpr const char* our_standby = "Y";
 struct pacemaker_nodes {
     rules::managed_cluster cluster;
     std::map<std::uint32_t, std::string> names;
+    // Of each node that is online: the resources that keep it from being empty, sorted.
+    std::map<std::uint32_t, std::vector<std::string>> services;
     std::chrono::seconds fence_timeout{60};
     bool fences_off = false;  // instead of a reboot
 };
 
 // Unset if crm_mon has not answered. has_homeless_service holds only if the DC is idle too.
 std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const xml_node& cib);
+
+// Without remote nodes.
+std::map<std::uint32_t, std::string> node_names_in(const xml_node& cib);
+// Those of Corosync.
+std::set<std::uint32_t> members_in(const xml_node& cib);
 
 // By anybody.
 bool is_in_standby(const xml_node& cib, std::uint32_t node_id);

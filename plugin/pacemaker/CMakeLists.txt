@@ -20,13 +20,16 @@ install(TARGETS diskhb-pacemaker-state DESTINATION ${DISKHB_LIBEXEC_DIR}
 # The unit beside Pacemaker. It frees Pacemaker's XML with free_xml(), as sbd does: Pacemaker 3
 # deprecates that, and has no other public function for it.
 pkg_check_modules(glib REQUIRED IMPORTED_TARGET glib-2.0)
-add_executable(diskhb-standby address_sweeper.cpp agent_files.cpp attribute_writer.cpp cib_connection.cpp
-    diskhbd_link.cpp former_keeper.cpp idle_question.cpp pacemaker_view.cpp result_cleaner.cpp
+pkg_check_modules(pacemaker_fencing REQUIRED IMPORTED_TARGET pacemaker-fencing)
+add_executable(diskhb-standby action_reporter.cpp address_sweeper.cpp agent_files.cpp attribute_writer.cpp
+    cib_connection.cpp diskhbd_link.cpp episode_sender.cpp fencer_connection.cpp fencing_reader.cpp
+    former_keeper.cpp idle_question.cpp pacemaker_view.cpp result_cleaner.cpp
     standby_keeper.cpp standby_main.cpp transition_delay.cpp unit_memory.cpp)
-each_by_itself(cib_connection.cpp)
-set_source_files_properties(cib_connection.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+each_by_itself(cib_connection.cpp fencer_connection.cpp)
+set_source_files_properties(cib_connection.cpp fencer_connection.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 target_include_directories(diskhb-standby PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/diskhb)
-target_link_libraries(diskhb-standby PRIVATE diskhb_tools PkgConfig::pacemaker_api PkgConfig::glib)
+target_link_libraries(diskhb-standby PRIVATE diskhb_tools PkgConfig::pacemaker_api
+    PkgConfig::pacemaker_fencing PkgConfig::glib)
 target_link_options(diskhb-standby PRIVATE -Wl,--as-needed)
 optimize_less(-Og diskhb-standby)
 use_headers(diskhb_plugin_headers diskhb-standby)

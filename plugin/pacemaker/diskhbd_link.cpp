@@ -66,6 +66,7 @@ void diskhbd_link::ask(std::optional<rules::manager_state> word) {
     if (former != contact_ && contact_ == contact::is_older) {
         log_.warn("diskhbd is older than this program: upgrade it, and restart it");
     } else if (former != contact_ && answers()) {
+        answers_since_ = told_at_;
         log_.info("diskhbd answers");
         end_former_keeper(log_, socket_);
     }

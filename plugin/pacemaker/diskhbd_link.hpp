@@ -19,6 +19,9 @@ class diskhbd_link {
     void ask(std::optional<rules::manager_state> word = {});
     const rules::network_outlook& outlook() const noexcept { return outlook_; }
     bool answers() const noexcept { return contact_ == contact::answers; }
+    // Changes when diskhbd has restarted, or answers again.
+    moment answers_since() const noexcept { return answers_since_; }
+    const std::string& socket() const noexcept { return socket_; }
     // diskhbd 0.4.0 has a process of its own for the standby.
     bool has_own_keeper() const;
 
@@ -29,6 +32,7 @@ class diskhbd_link {
     std::string socket_;
     std::optional<control::control_client> client_;
     contact contact_ = contact::none;
+    moment answers_since_{0};
     rules::network_outlook told_;
     moment told_at_ = this_moment();
     rules::network_outlook outlook_;

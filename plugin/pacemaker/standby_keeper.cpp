@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "plugin/rules/action_episodes.hpp"
+
 namespace diskhb::pacemaker {
 namespace {
 
@@ -27,6 +29,7 @@ std::optional<manager_state> standby_keeper::step(diskhbd_link& diskhbd, bool is
     if (view_.latest().in_our_standby.empty() && policy_.deadlines().empty() &&
         std::ranges::none_of(seen->roles, [](auto each) { return gives_up(each.second); })) {
         policy_.rest();
+        nodes_.reset();
         if (std::ranges::any_of(seen->roles,
                                 [](auto each) { return each.second == rules::node_role::apart; })) {
             (void)view_.state();  // so that a standby need not wait for it
@@ -66,6 +69,7 @@ std::optional<manager_state> standby_keeper::step(diskhbd_link& diskhbd, bool is
             give(order, *nodes);
         }
     }
+    nodes_ = std::move(nodes);
     return decision.own;
 }
 
@@ -83,6 +87,7 @@ std::optional<model::pacemaker_nodes> standby_keeper::read_nodes(const model::xm
 
 void standby_keeper::retire() {
     policy_ = {};
+    nodes_.reset();
     if (view_.latest().in_our_standby.contains(view_.own_id()) && this_moment() >= write_at_) {
         tell("services no longer follow the network: the standby ends",
              view_.connection().remove(model::our_standby_xpath(view_.own_id())));
@@ -98,9 +103,7 @@ void standby_keeper::follow_fencings() {
         }
         const auto name = model::node_name_in(view_.latest().cib, each->first);
         const auto problem = each->second.finish().problem;
-        if (problem.empty()) {
-            log_.warn("{} is fenced", name);
-        } else {
+        if (!problem.empty()) {
             log_.error("the STONITH of {} has failed ({}): check its fence device", name, problem);
         }
         policy_.end_fencing(each->first, problem.empty(), this_moment());
@@ -132,8 +135,11 @@ void standby_keeper::give(rules::standby_order order, const model::pacemaker_nod
 void standby_keeper::fence(std::uint32_t node_id, const model::pacemaker_nodes& nodes) {
     const std::string& name = nodes.names.at(node_id);
     const std::vector<std::string> words{
-        "stonith_admin", (nodes.fences_off ? "--fence=" : "--reboot=") + name,
-        fmt::format("--timeout={}", nodes.fence_timeout.count()), "--delay=-1",
+        "stonith_admin",
+        (nodes.fences_off ? "--fence=" : "--reboot=") + name,
+        fmt::format("--timeout={}", nodes.fence_timeout.count()),
+        "--delay=-1",
+        fmt::format("--tag={}", rules::fencing_tag),
         fmt::format("--tolerance={}", rules::standby_policy::fencing_lasts.count())};
     if (!fencings_.contains(node_id)) {
         delay_.set();
@@ -143,10 +149,10 @@ void standby_keeper::fence(std::uint32_t node_id, const model::pacemaker_nodes& 
     }
 }
 
-// A request that keeps failing is one event.
+// A request that keeps failing is one event. Each node logs a success when its CIB shows it.
 void standby_keeper::tell(const std::string& event, const std::string& problem) {
     if (problem.empty()) {
-        log_.warn("{}", event);
+        log_.debug("has written to the CIB: {}", event);
         last_failure_.clear();
         (void)view_.renew();
     } else if (std::exchange(last_failure_, event) != event) {

@@ -23,6 +23,8 @@ class standby_keeper {
     // For a node whose services do not follow the network.
     void retire();
     const rules::standby_policy& policy() const noexcept { return policy_; }
+    // As of the last decision; unset while no node gives up.
+    const std::optional<model::pacemaker_nodes>& nodes() const noexcept { return nodes_; }
 
   private:
     std::optional<model::pacemaker_nodes> read_nodes(const model::xml_node& state,
@@ -36,6 +38,7 @@ class standby_keeper {
     pacemaker_view& view_;
     transition_delay delay_;
     rules::standby_policy policy_;
+    std::optional<model::pacemaker_nodes> nodes_;
     std::map<std::uint32_t, tool_run> fencings_;
     moment write_at_{0};
     std::string last_failure_;

@@ -10,6 +10,7 @@
 #include "plugin/daemon/process.hpp"
 #include "plugin/host/file.hpp"
 #include "plugin/host/network_record.hpp"
+#include "plugin/pacemaker/action_reporter.hpp"
 #include "plugin/pacemaker/address_sweeper.hpp"
 #include "plugin/pacemaker/agent_files.hpp"
 #include "plugin/pacemaker/attribute_writer.hpp"
@@ -39,7 +40,8 @@ class standby_unit {
           keeper_(loop_, log, view_, former.deadlines),
           cleaner_(loop_, log, former.outage),
           addresses_(log),
-          attributes_(loop_, log, view_) {}
+          attributes_(loop_, log, view_),
+          reporter_(loop_, log, view_, keeper_) {}
 
     // Returns when another program has taken the place of this one, and that is safe.
     void run() {
@@ -82,6 +84,7 @@ class standby_unit {
         end_kept_copies();
         cleaner_.step(view_, outlook_.nodes_on_ring, is_calm());
         remember();
+        reporter_.step(diskhbd_ ? &*diskhbd_ : nullptr);
     }
 
     void follow_configuration() {
@@ -157,16 +160,17 @@ class standby_unit {
         if (view_.is_asking() || attributes_.is_writing()) {
             return 20ms;
         }
-        return is_calm() && !attributes_.is_reading() ? 400ms : 100ms;
+        return is_calm() && !attributes_.is_reading() && !reporter_.is_waiting() ? 400ms : 100ms;
     }
 
     spdlog::logger& log_;
-    boost::asio::io_context loop_;  // only collects the programs that have ended
+    boost::asio::io_context loop_;  // only collects the programs and calls that have ended
     pacemaker_view view_{loop_};
     standby_keeper keeper_;
     result_cleaner cleaner_;
     address_sweeper addresses_;
     attribute_writer attributes_;
+    action_reporter reporter_;
     moment look_for_copies_at_{0};
     std::optional<std::string> socket_;
     std::optional<diskhbd_link> diskhbd_;  // while the cluster has the resource

@@ -37,7 +37,7 @@ set(single_threaded
     log/send_log_test.cpp
     net/ip_prefix_test.cpp net/packet_test.cpp net/ports_test.cpp
     net/host_tables_test.cpp ringd/sense/reading_plan_test.cpp
-    pacemaker/agents_test.cpp pacemaker/attribute_policy_test.cpp
+    pacemaker/action_episodes_test.cpp pacemaker/agents_test.cpp pacemaker/attribute_policy_test.cpp
     pacemaker/history_test.cpp pacemaker/nodes_test.cpp pacemaker/standby_policy_test.cpp
     quorumd/quorum_status_test.cpp
     config/quorum_config_test.cpp

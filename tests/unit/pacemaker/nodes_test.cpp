@@ -36,6 +36,19 @@ pacemaker_nodes nodes_of(const xml_node& cib, const char* options = "") {
     return pacemaker_nodes_in(state_with(options), cib).value_or(pacemaker_nodes());
 }
 
+TEST(pacemaker_nodes, name_the_members_and_what_they_have_to_stop) {
+    const xml_node cib(R"(<cib><configuration><nodes><node id="1" uname="a"/>
+      <node id="9" uname="9" type="remote"/></nodes></configuration><status>
+      <node_state id="1" in_ccm="true"><lrm><lrm_resources><lrm_resource id="db">
+      <lrm_rsc_op id="db_last_0" operation="stop" op-status="-1"/></lrm_resource></lrm_resources>
+      </lrm></node_state><node_state id="7" in_ccm="1800000000"/><node_state id="8" in_ccm="0"/>
+      <node_state id="9" in_ccm="true" remote_node="true"/></status></cib>)");
+    EXPECT_EQ(node_names_in(cib), (std::map<std::uint32_t, std::string>{{1, "a"}}));
+    EXPECT_EQ(members_in(cib), (std::set<std::uint32_t>{1, 7}));
+    EXPECT_EQ(nodes_of(cib).services.at(1), std::vector<std::string>{"db"});
+    EXPECT_FALSE(nodes_of(cib).services.contains(8));
+}
+
 TEST(pacemaker_nodes, count_only_services_that_stonith_would_free) {
     const auto found = nodes_of(cib_with("")).cluster;
     ASSERT_EQ(found.nodes.size(), 3U);

@@ -1,0 +1,273 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/rules/action_episodes.hpp"
+
+#include <gtest/gtest.h>
+
+#include "plugin/model/pacemaker_fencing.hpp"
+
+namespace diskhb::rules::action_episodes_tests {
+namespace {
+
+using control::episode;
+using control::episode_end;
+using control::episode_reason;
+using control::fencing_event;
+using enum action_event;
+using events = std::vector<action_event>;
+
+constexpr const char* our_client = "stonith_admin.diskhb.77";
+constexpr const char* controller = "pacemaker-controld.9";
+
+// Node 2 runs it, and has read an empty history a minute ago.
+class action_story : public testing::Test {
+  protected:
+    action_story() {
+        read({});
+        now_ms += 60'000;
+    }
+
+    events step(const action_episodes::history* fresh = nullptr) {
+        events found;
+        for (const action_news& each : machine.step(facts, fresh, now_ms)) {
+            found.push_back(each.event);
+            text = each.text;
+        }
+        return found;
+    }
+    events read(const action_episodes::history& fresh) { return step(&fresh); }
+    static fencing_event pending(const char* client, const char* state = "executing") {
+        return {"n1", "reboot", state, "", "n2", client, "", {}};
+    }
+    fencing_event done(const char* client, std::int64_t ago_s = 0) const {
+        return {"n1", "reboot", "completed", "n3", "n2", client, "", now_ms / 1000 - ago_s};
+    }
+    fencing_event failed(const char* client, const char* why = "Timer expired") const {
+        return {"n1", "reboot", "failed", "", "n2", client, why, now_ms / 1000};
+    }
+    events begin_standby() {
+        facts.in_our_standby = {1};
+        facts.work[1] = {{"db", "vip"}, now_ms + 10'000};
+        return step();
+    }
+    void restart() {
+        action_memory memory;
+        control::read_json(control::as_json(machine.memory()), memory);
+        machine = action_episodes(memory, now_ms);
+    }
+    const std::vector<episode>& all() const { return machine.memory().episodes; }
+    const episode& last() const { return all().at(all().size() - 1); }
+
+    std::int64_t now_ms = 1'800'000'000'400;
+    pacemaker_facts facts{2, {{1, "n1"}, {2, "n2"}, {3, "n3"}}, {1, 2, 3}, {}, {}, 10'000};
+    action_episodes machine{{}, now_ms};
+    std::string text;
+};
+
+TEST_F(action_story, follows_a_standby_to_its_end) {
+    EXPECT_TRUE(machine.is_at_rest(now_ms));
+    EXPECT_EQ(begin_standby(), events{standby_begins});
+    EXPECT_EQ(text,
+              "n1 is cut off from the network: it goes into standby, and is fenced unless it stops "
+              "db, vip within stop_deadline_s (10 s)");
+    const episode first = last();
+    EXPECT_EQ(first.deadline_at_ms, now_ms + 10'000);
+    EXPECT_FALSE(machine.is_at_rest(now_ms));
+    facts.work[1].deadline_at_ms = now_ms + 10'003;
+    EXPECT_EQ(step(), events{});
+    EXPECT_EQ(last(), first);
+    facts.work[1] = {};
+    step();
+    EXPECT_TRUE(last().detail.empty() && !last().deadline_at_ms && last().is_in_force());
+    now_ms += 40'000;
+    facts.in_our_standby = {};
+    EXPECT_EQ(step(), events{standby_ends});
+    EXPECT_EQ(last().end, episode_end::over);
+    EXPECT_EQ(last().longest_ms, 40'000);
+    EXPECT_EQ(begin_standby(), events{standby_begins});
+    EXPECT_EQ(all().size(), 1U);
+    EXPECT_EQ(last().times, 2U);
+}
+
+TEST_F(action_story, waits_only_briefly_for_the_resources) {
+    facts.in_our_standby = {1, 3};
+    EXPECT_EQ(step(), events{});
+    facts.in_our_standby = {1};
+    EXPECT_EQ(step(), (events{standby_begins, standby_ends}));
+    now_ms += action_episodes::work_wait_ms;
+    EXPECT_EQ(step(), events{standby_begins});
+}
+
+TEST_F(action_story, tells_our_fencing_with_the_resources_and_the_limit) {
+    begin_standby();
+    now_ms += 10'000;
+    EXPECT_EQ(read({pending(controller, "duplicate"), pending(our_client)}),
+              events{fencing_requested});
+    now_ms += 2000;
+    facts.work[1] = {};
+    EXPECT_EQ(read({done(controller), done(our_client)}), events{node_fenced});
+    EXPECT_EQ(text,
+              "n1 was fenced by n3 at the request of diskhb, since db, vip did not stop within "
+              "stop_deadline_s (10 s)");
+    facts.in_our_standby = {};
+    EXPECT_EQ(step(), events{standby_ends});
+    ASSERT_EQ(all().size(), 2U);
+    EXPECT_EQ(all()[0].end, episode_end::superseded);
+    EXPECT_EQ(last().reason, episode_reason::deadline);
+    EXPECT_EQ(last().others, std::vector<std::uint32_t>{3});
+    EXPECT_EQ(last().ended_ms, last().began_ms + 2000);
+    EXPECT_EQ(last().end, episode_end::over);
+    EXPECT_EQ(last().limit_ms, 10'000);
+}
+
+TEST_F(action_story, keeps_a_slow_fencing_in_force_after_the_node_is_empty) {
+    begin_standby();
+    read({pending(our_client)});
+    facts.work[1] = {};
+    facts.in_our_standby = {};
+    now_ms += 90'000;
+    EXPECT_EQ(step(), events{standby_ends});
+    EXPECT_TRUE(last().is_in_force());
+    EXPECT_EQ(read({done(our_client)}), events{node_fenced});
+    EXPECT_EQ(last().detail, "db, vip");
+}
+
+TEST_F(action_story, tells_a_quick_fencing_of_another_client_once) {
+    const action_episodes::history history{done(controller)};
+    EXPECT_EQ(read(history), (events{fencing_requested, node_fenced}));
+    EXPECT_EQ(text, "n1 was fenced by n3 at the request of pacemaker-controld.9 on n2");
+    EXPECT_EQ(last().reason, episode_reason::not_ours);
+    EXPECT_EQ(read(history), events{});
+    restart();
+    EXPECT_EQ(read(history), events{});
+    now_ms += 5000;
+    EXPECT_EQ(read({pending(controller), history[0]}), events{fencing_requested});
+    EXPECT_EQ(all().size(), 2U);
+}
+
+TEST_F(action_story, does_not_guess_who_has_asked_without_the_tag) {
+    read({done("stonith_admin.diskhbx.5")});
+    EXPECT_EQ(last().reason, episode_reason::not_ours);
+    now_ms += 60'000;
+    begin_standby();
+    now_ms += 10'000;
+    read({pending("stonith_admin.5")});
+    EXPECT_EQ(last().reason, episode_reason::unknown);
+}
+
+TEST_F(action_story, joins_the_failures_but_not_the_success) {
+    action_episodes::history results;
+    for (int attempt = 0; attempt < 3; ++attempt) {
+        auto history = results;
+        history.push_back(pending(our_client));
+        EXPECT_EQ(read(history), events{fencing_requested});
+        now_ms += 3000;
+        results.push_back(attempt < 2 ? failed(our_client) : done(our_client));
+        EXPECT_EQ(read(results), events{attempt < 2 ? fencing_failed : node_fenced});
+    }
+    ASSERT_EQ(all().size(), 2U);
+    EXPECT_EQ(std::tuple(all()[0].end, all()[0].times, all()[0].detail),
+              std::tuple(episode_end::failed, 2U, "Timer expired"));
+    EXPECT_EQ(std::tuple(last().end, last().times, last().reason),
+              std::tuple(episode_end::over, 1U, episode_reason::deadline));
+}
+
+TEST_F(action_story, goes_on_after_a_restart) {
+    begin_standby();
+    read({pending(our_client)});
+    const auto before = all();
+    now_ms += 100'000;
+    restart();
+    EXPECT_EQ(step(), events{});
+    EXPECT_EQ(all(), before);
+    EXPECT_EQ(read({done(our_client, 80)}), events{node_fenced});
+    EXPECT_EQ(last().id, before.back().id);
+    EXPECT_LT(last().ended_ms, now_ms - 79'000);
+}
+
+TEST_F(action_story, tells_no_old_fencing_as_new) {
+    machine = action_episodes({}, now_ms);
+    EXPECT_EQ(read({done(controller, 5)}), events{});
+    // A node joins, and brings its history. Its clock may differ by an hour.
+    now_ms += 7'200'000;
+    const action_episodes::history joined{
+        done(controller, 3600), done(controller, -3600),
+        failed(controller, "Initiated by earlier fencer process")};
+    EXPECT_EQ(read(joined), events{});
+    EXPECT_TRUE(all().empty());
+    read({pending(controller)});
+    EXPECT_EQ(read({pending(controller), done(controller, 30)}), events{});
+    EXPECT_TRUE(last().is_in_force());
+}
+
+TEST_F(action_story, lets_a_node_learn_of_its_own_fencing) {
+    facts.own_id = 1;
+    const action_episodes::history history{done(our_client, 90), done(controller, 900)};
+    std::set<std::string> ids;
+    for (int start = 0; start < 2; ++start, now_ms += 60'000) {
+        machine = action_episodes({}, now_ms);
+        EXPECT_EQ(read(history), events{was_fenced});
+        EXPECT_EQ(read(history), events{});
+        ASSERT_EQ(all().size(), 1U);
+        EXPECT_EQ(last().began_ms / 1000, history[0].completed_at_s);
+        EXPECT_EQ(last().reason, episode_reason::deadline);
+        ids.insert(last().id);
+    }
+    EXPECT_EQ(ids.size(), 1U);
+    now_ms += action_episodes::boot_ms;
+    machine = action_episodes({}, now_ms);
+    EXPECT_EQ(read(history), events{});
+}
+
+TEST_F(action_story, ignores_unfencing_and_remote_nodes) {
+    action_episodes::history history{pending(controller), done(controller), done(controller)};
+    history[0].action = history[1].action = "on";
+    history[2].target = "guest";
+    EXPECT_EQ(read(history), events{});
+    EXPECT_TRUE(all().empty());
+}
+
+TEST_F(action_story, gives_up_the_request_of_a_node_that_has_left) {
+    auto request = pending(controller);
+    request.origin = "n3";
+    read({request});
+    facts.members.erase(3);
+    EXPECT_EQ(step(), events{});
+    EXPECT_EQ(last().end, episode_end::unknown);
+    EXPECT_EQ(read({request}), events{});
+    facts.members.insert(3);
+    EXPECT_EQ(step(), events{});
+    EXPECT_TRUE(machine.is_at_rest(now_ms));
+}
+
+TEST_F(action_story, stays_small) {
+    facts.in_our_standby = {1};
+    facts.work[1].resources.assign(500, "long\x1b-name");
+    for (int count = 0; count < 100; ++count, now_ms += 10'000) {
+        read({done(controller)});
+    }
+    EXPECT_EQ(all().size(), action_episodes::ended_max + 1);
+    facts.in_our_standby = {3};
+    facts.work[3] = facts.work[1];
+    step();
+    EXPECT_LE(last().detail.size(), action_episodes::detail_bytes_max);
+    EXPECT_TRUE(last().detail.starts_with("long?-name, ") && last().detail.ends_with(" more"));
+    now_ms += action_episodes::kept_ms + 1;
+    step();
+    EXPECT_EQ(all().size(), 1U);
+}
+
+TEST(fencing_history, is_read_from_both_releases) {
+    const auto status = model::fencing_status_in(model::xml_node(R"(<pacemaker-result><list>
+      <fence_event status="success" target="a" completed="2027-01-15 08:00:00Z"/>
+      <fence_event status="failed" completed="2027-01-15 08:00:01.250000Z" exit-reason="why"/>
+      <fence_event status="pending" extended-status="3"/></list><status code="0"/>
+      </pacemaker-result>)"));
+    ASSERT_EQ(status.history.size(), 3U);
+    EXPECT_EQ(status.history[0].state, "duplicate");
+    EXPECT_EQ(status.history[1].completed_at_s, 1'800'000'001);
+    EXPECT_EQ(status.history[2].state, "completed");
+    EXPECT_FALSE(model::fencing_status_in(model::xml_node("<cut")).connected);
+}
+
+}  // namespace
+}  // namespace diskhb::rules::action_episodes_tests
