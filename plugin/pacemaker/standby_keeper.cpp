@@ -29,6 +29,7 @@ std::optional<manager_state> standby_keeper::step(diskhbd_link& diskhbd, bool is
     if (view_.latest().in_our_standby.empty() && policy_.deadlines().empty() &&
         std::ranges::none_of(seen->roles, [](auto each) { return gives_up(each.second); })) {
         policy_.rest();
+        logged_.clear();
         nodes_.reset();
         if (std::ranges::any_of(seen->roles,
                                 [](auto each) { return each.second == rules::node_role::apart; })) {
@@ -64,6 +65,7 @@ std::optional<manager_state> standby_keeper::step(diskhbd_link& diskhbd, bool is
         return manager_state::pacemaker_busy;
     }
     const auto decision = policy_.step(*seen, nodes->cluster, now);
+    log_reasons(decision, *nodes);
     for (const auto& order : decision.orders) {
         if (may_give(order)) {
             give(order, *nodes);
@@ -109,6 +111,19 @@ void standby_keeper::follow_fencings() {
         policy_.end_fencing(each->first, problem.empty(), this_moment());
         each = fencings_.erase(each);
     }
+}
+
+void standby_keeper::log_reasons(const rules::standby_decision& decision,
+                                 const model::pacemaker_nodes& nodes) {
+    const auto word = [](auto reason) { return boost::describe::enum_to_string(reason, "?"); };
+    for (const rules::standby_reasons& each : decision.reasons) {
+        if (std::ranges::count(logged_, each) == 0) {
+            log_.debug("reasons for {}: emptying {}, standby {}, deadline {}, fencing {}",
+                       nodes.names.at(each.node_id), word(each.empty), word(each.order),
+                       word(each.deadline), word(each.fence));
+        }
+    }
+    logged_ = decision.reasons;
 }
 
 void standby_keeper::give(rules::standby_order order, const model::pacemaker_nodes& nodes) {

@@ -29,6 +29,7 @@ class standby_keeper {
   private:
     std::optional<model::pacemaker_nodes> read_nodes(const model::xml_node& state,
                                                      const rules::node_roles& seen);
+    void log_reasons(const rules::standby_decision& decision, const model::pacemaker_nodes& nodes);
     void give(rules::standby_order order, const model::pacemaker_nodes& nodes);
     void fence(std::uint32_t node_id, const model::pacemaker_nodes& nodes);
     void tell(const std::string& event, const std::string& problem);
@@ -39,6 +40,7 @@ class standby_keeper {
     transition_delay delay_;
     rules::standby_policy policy_;
     std::optional<model::pacemaker_nodes> nodes_;
+    std::vector<rules::standby_reasons> logged_;
     std::map<std::uint32_t, tool_run> fencings_;
     moment write_at_{0};
     std::string last_failure_;

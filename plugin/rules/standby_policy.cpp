@@ -49,6 +49,16 @@ bool is_first_sound_node(const node_roles& seen, const managed_cluster& cluster)
     });
 }
 
+bool requires_emptying(empty_reason reason) {
+    using enum empty_reason;
+    return reason == cut_off || reason == recovering || reason == stop_outlasts_role;
+}
+
+bool ends_standby(order_reason reason) {
+    using enum order_reason;
+    return reason == homeless_service || reason == successor_gone || reason == fault_over;
+}
+
 }  // namespace
 
 standby_decision standby_policy::step(const node_roles& seen, const managed_cluster& cluster,
@@ -66,30 +76,31 @@ standby_decision standby_policy::step(const node_roles& seen, const managed_clus
     std::erase_if(deadlines_, [&](const auto& each) {
         return std::ranges::count(cluster.nodes, each.first, &managed_node::node_id) == 0;
     });
-    const bool is_anyone_ready = can_take_over(seen, cluster);
     const bool is_in_the_way = follow_homeless(seen, cluster, now);
     for (const managed_node& node : cluster.nodes) {
-        const node_role role = seen.of(node.node_id);
         const bool is_own = node.node_id == seen.own_id;
-        const bool may_empty = is_anyone_ready && !node.is_in_maintenance;
-        const bool is_due = may_empty && role == node_role::cut_off;
-        const bool was_due = may_empty && node.has_our_standby && now < lost_until_[node.node_id];
-        const bool has_deadline = follow_deadline(node, is_due || was_due, now);
-        const bool must_empty =
-            is_due || (may_empty && is_still_emptying(seen, cluster, node, now));
-        if (is_due && !node.is_standby) {
+        const bool was_due = node.has_our_standby && now < lost_until_[node.node_id];
+        const bool is_due = seen.of(node.node_id) == node_role::cut_off;
+        const auto limit =
+            follow_deadline(node, (is_due || was_due) && can_take_over(seen, cluster), now);
+        const auto empty = why_empty(seen, cluster, node, now);
+        const auto order = why_order(seen, cluster, node, empty, is_own && is_in_the_way, now);
+        const auto fence = why_fence(seen, cluster, node.node_id, empty, now);
+        decision.reasons.push_back({node.node_id, empty, order, limit, fence});
+        if (order == order_reason::cut_off) {
             // A start of Pacemaker erases the standby, which must be back before the node joins.
             want({standby_action::begin, node.node_id},
                  is_own || !node.is_online || node.is_joining);
-        } else if ((is_own && is_in_the_way) ||
-                   (node.has_our_standby && !must_empty &&
-                    (!has_successor(seen, cluster, now) || is_fault_over(role, node)))) {
+        } else if (ends_standby(order)) {
             want({standby_action::end, node.node_id}, is_own);
         }
-        const bool is_busy = has_deadline && must_empty;
         if (is_own) {
-            decision.own = own_state(cluster, node, must_empty, has_deadline);
-        } else if (is_busy && begin_fencing(seen, cluster, deadlines_.at(node.node_id), now)) {
+            decision.own =
+                own_state(cluster, node, requires_emptying(empty), limit == deadline_reason::runs);
+        } else if (fence == fence_reason::overdue) {
+            deadline& running = deadlines_.at(node.node_id);
+            ++running.attempts;
+            running.ask_at = time::max();
             decision.orders.emplace_back(standby_action::fence, node.node_id);
         }
     }
@@ -140,17 +151,57 @@ bool standby_policy::has_successor(const node_roles& seen, const managed_cluster
     });
 }
 
-// A network that returns does not end the outage of a service that is being stopped. A member that
-// has long been without the ring has a network too.
-bool standby_policy::is_still_emptying(const node_roles& seen, const managed_cluster& cluster,
+empty_reason standby_policy::why_empty(const node_roles& seen, const managed_cluster& cluster,
                                        const managed_node& node, time now) {
     const node_role role = seen.of(node.node_id);
+    if (!can_take_over(seen, cluster)) {
+        return empty_reason::no_successor;
+    }
+    if (node.is_in_maintenance) {
+        return empty_reason::in_maintenance;
+    }
+    if (role == node_role::cut_off) {
+        return empty_reason::cut_off;
+    }
     const time unheard_for = now - heard_at_.try_emplace(node.node_id, now).first->second;
+    if (!node.has_our_standby && !deadlines_.contains(node.node_id)) {
+        return empty_reason::not_affected;
+    }
+    if (role == node_role::recovering) {
+        return empty_reason::recovering;
+    }
+    // A network that returns does not end the outage of a service that is being stopped. A member
+    // that has long been without the ring has a network too.
     const bool has_network =
         role == node_role::sound || (node.is_online && unheard_for > seen.lost_after);
-    const bool outlasts_role = has_network && node.is_stopping && cluster.can_fence;
-    return (node.has_our_standby || deadlines_.contains(node.node_id)) &&
-           (role == node_role::recovering || outlasts_role);
+    if (has_network && node.is_stopping && cluster.can_fence) {
+        return empty_reason::stop_outlasts_role;
+    }
+    return empty_reason::role_over;
+}
+
+order_reason standby_policy::why_order(const node_roles& seen, const managed_cluster& cluster,
+                                       const managed_node& node, empty_reason empty,
+                                       bool is_in_the_way, time now) const {
+    if (empty == empty_reason::cut_off && !node.is_standby) {
+        return order_reason::cut_off;
+    }
+    if (is_in_the_way) {
+        return order_reason::homeless_service;
+    }
+    if (!node.has_our_standby) {
+        return order_reason::no_standby_of_ours;
+    }
+    if (requires_emptying(empty)) {
+        return order_reason::still_emptying;
+    }
+    if (!has_successor(seen, cluster, now)) {
+        return order_reason::successor_gone;
+    }
+    if (is_fault_over(seen.of(node.node_id), node)) {
+        return order_reason::fault_over;
+    }
+    return order_reason::fault_lasts;
 }
 
 // Only the node itself can tell that it is no longer worse off: to a node that it reaches over a
@@ -171,31 +222,66 @@ bool standby_policy::follow_homeless(const node_roles& seen, const managed_clust
 
 // Only a loss that this node has seen begins a deadline: a node's own word is not enough to fence
 // it. A fault of the successor ends the standby, but not a stop that the standby has begun.
-bool standby_policy::follow_deadline(const managed_node& node, bool is_due, time now) {
+deadline_reason standby_policy::follow_deadline(const managed_node& node, bool is_due, time now) {
     const bool is_same_stop = now < std::exchange(stopping_until_[node.node_id],
                                                   node.is_stopping ? now + stop_lasts : now);
+    const auto drop = [&](deadline_reason reason) {
+        deadlines_.erase(node.node_id);
+        return reason;
+    };
+    if (!node.runs_services) {
+        return drop(deadline_reason::no_services);
+    }
+    if (node.is_in_maintenance) {
+        return drop(deadline_reason::in_maintenance);
+    }
+    if (is_planned(node)) {
+        return drop(deadline_reason::planned);
+    }
     const bool lasts =
         is_due || node.has_our_standby || (is_same_stop && !node.is_standby && node.is_stopping);
-    if (!node.runs_services || node.is_in_maintenance || is_planned(node) || !lasts) {
-        deadlines_.erase(node.node_id);
-    } else if (is_due) {
-        deadlines_.try_emplace(node.node_id, deadline{now});
+    if (!lasts) {
+        return drop(deadline_reason::no_standby);
     }
-    return deadlines_.contains(node.node_id);
+    if (!is_due && !deadlines_.contains(node.node_id)) {
+        return deadline_reason::loss_unseen;
+    }
+    deadlines_.try_emplace(node.node_id, deadline{now});
+    return deadline_reason::runs;
 }
 
-bool standby_policy::begin_fencing(const node_roles& seen, const managed_cluster& cluster,
-                                   deadline& running, time now) {
-    const bool may_fence =
-        cluster.can_fence && cluster.has_quorum && seen.of(seen.own_id) == node_role::sound;
-    const time wait = is_first_sound_node(seen, cluster) ? time{0} : stand_in_after;
-    if (!may_fence || now - running.since < seen.deadline + wait || now < running.ask_at ||
-        running.attempts >= cluster.fence_attempts) {
-        return false;
+fence_reason standby_policy::why_fence(const node_roles& seen, const managed_cluster& cluster,
+                                       std::uint32_t node_id, empty_reason empty, time now) const {
+    if (node_id == seen.own_id) {
+        return fence_reason::own_node;
     }
-    ++running.attempts;
-    running.ask_at = time::max();
-    return true;
+    if (!deadlines_.contains(node_id)) {
+        return fence_reason::no_deadline;
+    }
+    if (!requires_emptying(empty)) {
+        return fence_reason::need_not_empty;
+    }
+    if (!cluster.can_fence) {
+        return fence_reason::stonith_disabled;
+    }
+    if (!cluster.has_quorum) {
+        return fence_reason::no_quorum;
+    }
+    if (seen.of(seen.own_id) != node_role::sound) {
+        return fence_reason::not_sound;
+    }
+    const deadline& running = deadlines_.at(node_id);
+    const time wait = is_first_sound_node(seen, cluster) ? time{0} : stand_in_after;
+    if (now - running.since < seen.deadline + wait) {
+        return fence_reason::still_waiting;
+    }
+    if (now < running.ask_at) {
+        return fence_reason::has_asked;
+    }
+    if (running.attempts >= cluster.fence_attempts) {
+        return fence_reason::attempts_used;
+    }
+    return fence_reason::overdue;
 }
 
 }  // namespace diskhb::rules

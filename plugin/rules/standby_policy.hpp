@@ -3,6 +3,7 @@
 // Each node runs it. A pure state machine, step(input, now) -> orders; not thread-safe.
 #pragma once
 
+#include <boost/describe/enum.hpp>
 #include <utility>
 #include <vector>
 
@@ -35,8 +36,66 @@ struct managed_cluster {
 enum class standby_action { begin, end, fence };
 using standby_order = std::pair<standby_action, std::uint32_t>;
 
+// Whether a node must become empty. It must for the first three.
+enum class empty_reason {
+    cut_off,
+    recovering,
+    stop_outlasts_role,
+    no_successor,
+    in_maintenance,
+    not_affected,
+    role_over,
+};
+BOOST_DESCRIBE_ENUM(empty_reason, cut_off, recovering, stop_outlasts_role, no_successor,
+                    in_maintenance, not_affected, role_over)
+
+// The standby begins for the first, ends for the next three, and otherwise stays as it is.
+enum class order_reason {
+    cut_off,
+    homeless_service,
+    successor_gone,
+    fault_over,
+    no_standby_of_ours,
+    still_emptying,
+    fault_lasts,
+};
+BOOST_DESCRIBE_ENUM(order_reason, cut_off, homeless_service, successor_gone, fault_over,
+                    no_standby_of_ours, still_emptying, fault_lasts)
+
+// A deadline runs only for the first.
+enum class deadline_reason { runs, no_services, in_maintenance, planned, no_standby, loss_unseen };
+BOOST_DESCRIBE_ENUM(deadline_reason, runs, no_services, in_maintenance, planned, no_standby,
+                    loss_unseen)
+
+// This node asks for the fencing only for the first.
+enum class fence_reason {
+    overdue,
+    own_node,
+    no_deadline,
+    need_not_empty,
+    stonith_disabled,
+    no_quorum,
+    not_sound,
+    still_waiting,
+    has_asked,
+    attempts_used,
+};
+BOOST_DESCRIBE_ENUM(fence_reason, overdue, own_node, no_deadline, need_not_empty, stonith_disabled,
+                    no_quorum, not_sound, still_waiting, has_asked, attempts_used)
+
+struct standby_reasons {
+    std::uint32_t node_id;
+    empty_reason empty;
+    order_reason order;
+    deadline_reason deadline;
+    fence_reason fence;
+
+    bool operator==(const standby_reasons&) const = default;
+};
+
 struct standby_decision {
     std::vector<standby_order> orders;
+    std::vector<standby_reasons> reasons;  // for each node
     manager_state own = manager_state::pacemaker_busy;
 };
 
@@ -82,15 +141,16 @@ class standby_policy {
   private:
     void follow_roles(const node_roles& seen, time now);
     bool has_successor(const node_roles& seen, const managed_cluster& cluster, time now) const;
-    bool is_still_emptying(const node_roles& seen, const managed_cluster& cluster,
+    empty_reason why_empty(const node_roles& seen, const managed_cluster& cluster,
                            const managed_node& node, time now);
+    order_reason why_order(const node_roles& seen, const managed_cluster& cluster,
+                           const managed_node& node, empty_reason empty, bool is_in_the_way,
+                           time now) const;
     // Returns whether the standby of this node only keeps a service from running.
     bool follow_homeless(const node_roles& seen, const managed_cluster& cluster, time now);
-    // Returns whether one runs.
-    bool follow_deadline(const managed_node& node, bool is_due, time now);
-    // Returns false if it is not the time for that.
-    static bool begin_fencing(const node_roles& seen, const managed_cluster& cluster,
-                              deadline& running, time now);
+    deadline_reason follow_deadline(const managed_node& node, bool is_due, time now);
+    fence_reason why_fence(const node_roles& seen, const managed_cluster& cluster,
+                           std::uint32_t node_id, empty_reason empty, time now) const;
 
     std::map<standby_order, time> wanted_since_;
     std::map<std::uint32_t, time> sound_until_;

@@ -67,6 +67,27 @@ TEST_F(standby_deadline, runs_on_when_the_network_returns_or_flaps) {
     EXPECT_EQ(fencings, 1U);
 }
 
+TEST_F(standby_deadline, tells_why_it_does_not_fence) {
+    const auto reasons = [&] { return standby_policy(policy).step(seen, cluster, now).reasons; };
+    live(9s);
+    EXPECT_EQ(reasons().at(0),
+              (standby_reasons{1, empty_reason::cut_off, order_reason::still_emptying,
+                               deadline_reason::runs, fence_reason::still_waiting}));
+    EXPECT_EQ(reasons().at(1),
+              (standby_reasons{2, empty_reason::not_affected, order_reason::no_standby_of_ours,
+                               deadline_reason::no_services, fence_reason::own_node}));
+    live(1s);
+    EXPECT_EQ(reasons().at(0).fence, fence_reason::overdue);
+    cluster.has_quorum = false;
+    EXPECT_EQ(reasons().at(0).fence, fence_reason::no_quorum);
+    cluster.can_fence = false;
+    EXPECT_EQ(reasons().at(0).fence, fence_reason::stonith_disabled);
+    other().is_standby = cut().is_moving = true;
+    EXPECT_EQ(reasons().at(0),
+              (standby_reasons{1, empty_reason::no_successor, order_reason::successor_gone,
+                               deadline_reason::planned, fence_reason::no_deadline}));
+}
+
 TEST_F(standby_deadline, outlasts_the_role_while_a_stop_runs) {
     seen.deadline = 120s;
     live(5s);
