@@ -158,3 +158,37 @@ groups:
         annotations:
           summary: diskhbd on {{ $labels.instance }} cannot choose between network and ring as configured
           description: diskhb check shows the reason and the remedy.
+      # Each node reports the following, so they are joined by job. An action can be over before the next scrape, so each
+      # alert lasts for 15 minutes at least.
+      - alert: DiskhbRingClosed
+        expr: >-
+          max by(job, name) (diskhb_action_ring_closed) == 1
+          or abs(time() - max by(job, name) (diskhb_action_ring_closed_timestamp_seconds)) < 900
+        labels: {severity: critical}
+        annotations:
+          summary: diskhb has closed the ring because of {{ $labels.name }}
+          description: The cluster then acts as without diskhb, and may fence a node. diskhb history tells why.
+      - alert: DiskhbStandby
+        expr: >-
+          max by(job, name) (diskhb_action_standby) == 1
+          or abs(time() - max by(job, name) (diskhb_action_standby_timestamp_seconds)) < 900
+        labels: {severity: warning}
+        annotations:
+          summary: diskhb has put {{ $labels.name }} into standby
+          description: Its clients could not reach it, so its services move. diskhb history names the fault.
+      - alert: DiskhbNodeFenced
+        expr: abs(time() - max by(job, name, reason) (diskhb_action_fenced_timestamp_seconds)) < 900
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.name }} was fenced{{ if eq $labels.reason "deadline" }} at the request of diskhb{{ end }}'
+          description: diskhb history tells who asked for it, and what had happened before.
+      - alert: DiskhbFencingFailed
+        # It ends when a later attempt succeeds.
+        expr: >-
+          abs(time() - max by(job, name) (diskhb_action_fencing_failed_timestamp_seconds)) < 900
+          unless max by(job, name) (diskhb_action_fenced_timestamp_seconds)
+          >= max by(job, name) (diskhb_action_fencing_failed_timestamp_seconds)
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.name }} could not be fenced"
+          description: Its services cannot start elsewhere until it is. Check its fence device; diskhb history has the error.

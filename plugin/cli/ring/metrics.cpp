@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <map>
 
 #include "diskhb/statistics.hpp"
 #include "plugin/text/reply_text.hpp"
@@ -369,6 +370,62 @@ void add_ring_daemon(const sampler& out, const control::ring_daemon_status& stat
     }
 }
 
+// An action can be over before the next scrape, so each also has its latest time.
+void add_node_actions(const sampler& out, const std::vector<control::episode>& episodes) {
+    using enum control::episode_kind;
+    using control::episode_end;
+    const auto in_force = [&](const char* name, const char* help, control::episode_kind kind) {
+        out.gauge(name, help, std::ranges::any_of(episodes, [&](const control::episode& each) {
+                      return each.kind == kind && each.is_in_force();
+                  }));
+    };
+    const auto latest = [&](const std::string& name, const char* help, control::episode_kind kind,
+                            std::optional<episode_end> result = {}) {
+        std::map<std::string, std::int64_t> by_reason;
+        for (const control::episode& each : episodes) {
+            // Only attempts that have failed are continued, so a retry stands for one.
+            const bool is_retry = each.is_in_force() && each.times > 1;
+            if (each.kind == kind &&
+                (!result || result == (is_retry ? episode_end::failed : each.end))) {
+                auto& at_ms = by_reason[boost::describe::enum_to_string(each.reason, "unknown")];
+                at_ms = std::max({at_ms, each.began_ms, each.last_began_ms,
+                                  result ? each.ended_ms.value_or(0) : 0});
+            }
+        }
+        for (const auto& [reason, at_ms] : by_reason) {
+            out.with("reason", reason)
+                .seconds(name + "_timestamp", help, static_cast<double>(at_ms));
+        }
+    };
+    in_force("ring_closed", "Whether diskhb keeps the ring closed because of the node.",
+             ring_closed);
+    latest("ring_closed", "When diskhb last closed the ring because of the node.", ring_closed);
+    in_force("standby", "Whether the node is in a standby of diskhb.", standby);
+    latest("standby", "When diskhb last put the node into standby.", standby);
+    in_force("fencing", "Whether Pacemaker is fencing the node, at anybody's request.", fencing);
+    latest("fenced",
+           "When the node was last fenced; the reason is deadline if diskhb asked for it.", fencing,
+           episode_end::over);
+    latest("fencing_failed", "When an attempt to fence the node last failed.", fencing,
+           episode_end::failed);
+}
+
+void add_actions(const sampler& out, const control::ring_daemon_status& status,
+                 const std::vector<control::episode>& episodes) {
+    std::map<std::uint32_t, std::string> names{{status.node, status.name}};
+    for (const auto& ring : status.rings) {
+        for (const auto& peer : ring.peers) {
+            names.try_emplace(peer.node, peer.name);
+        }
+    }
+    for (const auto& node : names) {
+        auto own = episodes;
+        std::erase_if(own, [&](const control::episode& each) { return each.node != node.first; });
+        add_node_actions(out.with("node", std::to_string(node.first)).with("name", node.second),
+                         own);
+    }
+}
+
 void add_quorum_volume(const sampler& out, const control::quorum_volume& volume) {
     const auto pending_ms = static_cast<double>(volume.io_pending_ms);
     out.gauge("ok", "Whether the quorum volume can be read and written.",
@@ -418,6 +475,7 @@ void add_quorum(const sampler& out, const control::quorum_daemon_status& status)
 }  // namespace
 
 std::string metrics_text(const std::optional<control::ring_daemon_status>& ring,
+                         const std::optional<control::episodes_reply>& episodes,
                          const std::optional<control::quorum_daemon_status>& quorum,
                          last_drill drill_passed, const std::optional<std::string>& in_maintenance,
                          protection level) {
@@ -427,6 +485,9 @@ std::string metrics_text(const std::optional<control::ring_daemon_status>& ring,
     add_daemon(out, quorum);
     if (ring) {
         add_ring_daemon(out, *ring);
+    }
+    if (ring && episodes) {
+        add_actions(out.about("action"), *ring, episodes->episodes);
     }
     if (quorum) {
         add_quorum(out.about("quorum"), *quorum);

@@ -14,6 +14,7 @@
 #include <fstream>
 #include <memory>
 
+#include "control/control_client.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/cli/common/daemon_sockets.hpp"
 #include "plugin/cli/ring/metrics.hpp"
@@ -39,6 +40,16 @@ struct metrics_command {
     std::string listen;
 };
 
+// Unset if diskhbd is older, or does not answer.
+std::optional<control::episodes_reply> episodes_for_metrics(const std::string& socket) try {
+    const auto reply =
+        control::control_client(socket).demand({{"verb", "episodes"}}, repeated_status_timeout);
+    return reply.contains("episodes") ? std::optional(read_status<control::episodes_reply>(reply))
+                                      : std::nullopt;
+} catch (const setup_error&) {
+    return std::nullopt;
+}
+
 std::string gather(const metrics_command& command) {
     // If a daemon is not responding, report that as diskhb_up = 0 instead of failing.
     const auto ring = ask_status_if_any<control::ring_daemon_status>(command.sockets.ring,
@@ -49,7 +60,8 @@ std::string gather(const metrics_command& command) {
     if (daemon::is_in_maintenance()) {
         std::ifstream(daemon::maintenance_path) >> name.emplace();
     }
-    return metrics_text(ring.status, quorum.status, read_last_drill(), name,
+    const auto episodes = ring.status ? episodes_for_metrics(command.sockets.ring) : std::nullopt;
+    return metrics_text(ring.status, episodes, quorum.status, read_last_drill(), name,
                         ask_level(command.sockets.ring));
 }
 
