@@ -3,30 +3,10 @@
 
 #include <fmt/format.h>
 
+#include "plugin/history/words.hpp"
+
 namespace diskhb::watch {
 namespace {
-
-const char* why_text(control::episode_reason reason) noexcept {
-    using enum control::episode_reason;
-    switch (reason) {
-        case unserved:
-            return ", because its clients cannot reach it";
-        case no_evidence:
-            return ", because nothing shows which node the clients reach";
-        case uncarried_subnet:
-            return ", because the ring does not carry a subnet that has failed";
-        case time_limit:
-            return ", because the outage has lasted longer than its limit";
-        case by_other:
-            return " by the other end";
-        case deadline:
-            return ", because its resources have not stopped in time";
-        case not_ours:
-            return " at the request of Pacemaker or an administrator";
-        default:
-            return "";
-    }
-}
 
 // `over`: what has happened if the action has ended in the usual way.
 std::string end_text(const std::string& action, control::episode_end end, std::string over) {
@@ -54,8 +34,9 @@ interconnect_event event_of(const action_news& news, const node_names& names) {
     const auto tell = [&](interconnect_event_kind begin, const std::string& begins,
                           interconnect_event_kind end, const char* action, std::string over) {
         event.kind = news.end ? end : begin;
-        event.cause = news.end ? end_text(action + who, *news.end, std::move(over))
-                               : begins + why_text(news.episode.reason);
+        event.cause = news.end
+                          ? end_text(action + who, *news.end, std::move(over))
+                          : begins + history::because_text(news.episode, history::tense::present);
     };
     if (news.episode.kind == control::episode_kind::ring_closed) {
         tell(ring_closed, fmt::format("the ring to {} is closed", who), ring_closed_end,
