@@ -3,14 +3,15 @@
 # verbs.cpp. The code that the verbs use is in a library, so that the unit tests can use it
 # as well.
 target_sources(diskhb_cli PRIVATE
-    common/copy_lag.cpp common/page_file.cpp
+    common/copy_lag.cpp common/page_file.cpp common/since_option.cpp
     quorum/quorum_status_text.cpp quorum/volume_change.cpp report/local_report.cpp
-    report/report_archive.cpp report/secret_filter.cpp ring/copy_attributes.cpp ring/metrics.cpp
+    report/report_archive.cpp report/secret_filter.cpp
+    ring/copy_attributes.cpp ring/metrics.cpp
     ring/peer_text.cpp ring/route_text.cpp ring/top.cpp volume/capture_file.cpp
     volume/measure_page.cpp volume/pcapng.cpp volume/slot_capture.cpp)
 
 add_executable(diskhb_command main.cpp verbs.cpp
-    cluster/check_verb.cpp
+    cluster/check_verb.cpp cluster/history_verb.cpp
     cluster/drill_verb.cpp cluster/setup_verb.cpp cluster/verdict_verb.cpp cluster/watch_verb.cpp
     quorum/override_verb.cpp quorum/quorum_verb.cpp report/report_verb.cpp ring/copy_verb.cpp
     ring/maintenance_verb.cpp ring/metrics_verb.cpp ring/ping_verb.cpp ring/status_verb.cpp

@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "plugin/control/cluster_output.hpp"
+#include "plugin/control/history_output.hpp"
 #include "plugin/control/json_schema.hpp"
 #include "plugin/control/maintenance_output.hpp"
 #include "plugin/control/quorum_status.hpp"
@@ -48,6 +49,7 @@ int main(int count, char** words) {
     write_schema<drill_output>(folder, "drill");
     write_schema<dump_output>(folder, "dump");
     write_schema<format_output>(folder, "format");
+    write_schema<history_output>(folder, "history");
     write_schema<info_output>(folder, "info");
     write_schema<maintenance_output>(folder, "maintenance");
     write_schema<measure_output>(folder, "measure");

@@ -52,12 +52,14 @@ control::node_record own_record(const std::string& socket, const watch::record_s
     control::json request{{"verb", "record"}};
     control::add_member(request, "age_ms", span.age_ms);
     auto record = ask_for_record(watch_socket(socket), request);
+    const auto told = ask_for_record(socket, {{"verb", "episodes"}});
     if (!record) {
         record = record_in_file(span);
         record->problems.emplace_back(
-            "diskhb-watch is not responding, so new outages are known only until diskhbd stops");
+            told ? "no diskhb-watch answers, so new outages are known only until diskhbd stops"
+                 : "neither diskhbd nor diskhb-watch answers, so only saved outages are known");
     }
-    if (const auto told = ask_for_record(socket, {{"verb", "episodes"}})) {
+    if (told) {
         std::erase_if(record->episodes, [&](const control::episode& each) {
             return std::ranges::count(told->episodes, each.id, &control::episode::id) != 0;
         });

@@ -11,7 +11,7 @@ set(single_threaded
     health/warnings_test.cpp health/watchdog_check_test.cpp setup/firewall_plan_test.cpp
     setup/way_out_test.cpp
     setup/plan_property_test.cpp setup/conf_edit_test.cpp health/host_protection_test.cpp health/protection_test.cpp
-    cli/common/copy_lag_test.cpp text/text_test.cpp health/verdict_test.cpp
+    cli/common/copy_lag_test.cpp cli/common/since_option_test.cpp text/text_test.cpp health/verdict_test.cpp
     text/version_text_test.cpp
     health/quorum_check_test.cpp volume/quorum_report_test.cpp
     cli/quorum/volume_change_test.cpp

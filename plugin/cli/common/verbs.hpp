@@ -23,6 +23,7 @@ verb add_dump(CLI::App& app);
 verb add_slot(CLI::App& app);
 verb add_check(CLI::App& app);
 verb add_status(CLI::App& app);
+verb add_history(CLI::App& app);
 verb add_ping(CLI::App& app);
 verb add_measure(CLI::App& app);
 verb add_verdict(CLI::App& app);
