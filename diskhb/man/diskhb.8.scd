@@ -11,6 +11,9 @@ Run these as root, on any one node.
 *diskhb status*
 	Says whether the cluster would keep running if its network failed, and shows each node.
 
+*diskhb history*
+	Tells each outage: what failed, what diskhb did, and why.
+
 *diskhb check*
 	Lists what is unsafe on any node, and how to fix it. Scripts and monitors use its exit code.
 
@@ -39,6 +42,8 @@ Run these as root, on any one node.
 *diskhb setup* --remove [--volume _VOLUME_] [--all | --local] [--pcs | --crm] [--apply] [--keep-timers] [--json]
 
 *diskhb status* [-v] [--cluster [--pacemaker-helper _PATH_]] [--config _FILE_] [--socket _PATH_] [--json]
+
+*diskhb history* [--since _WHEN_] [--json] [--config _FILE_] [--socket _PATH_]
 
 *diskhb check* [-v] [--local] [--json | --nagios | --ring-idle] [--config _FILE_] [--socket _PATH_]
 
@@ -105,9 +110,10 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 
 *status*
 	Shows in one line whether the cluster is _protected_, _degraded_, _not protected_ or _unknown_, with the reason and what to
-	do. Then one row for each node: _network_ and _ring_ (ok, lost, partial, faulty, down), _volume_ (ok, lost, silent,
+	do. During an outage, that line names the node, the fault and what happens next; otherwise the last line is the last
+	outage. Then one row for each node: _network_ and _ring_ (ok, lost, partial, faulty, down), _volume_ (ok, lost, silent,
 	maintenance) and _vote_ (yes, no); _status.md_ of the documentation explains the words. The exit code is 0 if diskhbd
-	answers (without a ring, diskhb-quorumd), whatever the state: scripts use *check*. A last line says if the volume of a ring is not sealed; that does not change the state.
+	answers (without a ring, diskhb-quorumd), whatever the state: scripts use *check*. A line says if the volume of a ring is not sealed; that does not change the state.
 
 	_protected_ holds now and after a reboot of any node: if the present has no fault, all nodes also check themselves as for
 	*check*. That takes about a second. A member without diskhb-watch.service makes the state _unknown_.
@@ -147,6 +153,24 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 
 	*--pacemaker-helper* _PATH_
 		With *--cluster*: the program that queries Pacemaker. Default: _/usr/libexec/diskhb/pacemaker-state_.
+
+*history*
+	Prints the outages of the cluster, the newest first: the fault, what carried the cluster, each action of diskhb with
+	its reason, and the end. _history.md_ of the documentation explains what counts as one outage. It merges the
+	records of all nodes whose diskhb-watch.service answers through Corosync, and names the others. This node's record needs
+	neither. Times are by this node's clock. Exits with 0 also if records are missing, with 3 if no ring is set up, and
+	with 9 without the rights of root or of the group diskhb.
+
+	A node keeps 600 entries, or some 50 outages. When they are used up, the middle of a long series of outages goes first,
+	and otherwise the oldest. A change is on the disk within a second, in such a series within a minute. Hosts without
+	Corosync have no diskhb-watch, so each shows only what its diskhbd has seen since its start.
+
+	*--since* _WHEN_
+		Only the outages that were not over by then: an age (30m, 2h, 7d, "2 weeks ago"), _today_, _yesterday_, a date
+		(2026-03-01), a time of today (13:30), or both ("2026-03-01 13:30:05"). Times are local unless _UTC_ or _Z_ follows.
+
+	*--json*
+		Prints _outages_, the nodes that are _silent_, and the _problems_ with records and clocks.
 
 *check*
 	Checks configuration, ring, quorum, storage and firewall, on this node and, through diskhb-watch.service, on the others,
@@ -395,12 +419,13 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 *report*
 	Writes a support bundle: an archive with a directory for each node, which holds versions, the status of the daemons and of
 	Corosync, the results of the checks, the superblocks and tables of the volumes (no contents of packets), addresses, routes,
-	disks, logs, diskhb.toml and corosync.conf. Run it as root. It reaches the other nodes by *ssh*(1), under their names or
+	disks, logs, diskhb.toml, corosync.conf, the record of outages, and up to 8 MiB of the decisions that diskhbd has saved.
+	This node's directory also has the output of *history*. Run it as root. It reaches the other nodes by *ssh*(1), under their names or
 	addresses in corosync.conf, and without a password. A node that ssh does not reach still shows in the tables, and in _cluster.txt_ if
 	diskhb-watch is running there.
 
 	A dead volume, daemon or node delays the report by at most the timeout and 15 s. The command and _summary.txt_ in the
-	archive name what was not collected, and why. That file also has each node's first line of *status*, and _sources.txt_
+	archive name what was not collected, and why. That file also has each node's first line of *status* and the last outage, and _sources.txt_
 	lists the commands. Exits with 0 if the report is complete, and with 1 if not; it writes the
 	archive in both cases.
 

@@ -5,7 +5,7 @@
 target_sources(diskhb_cli PRIVATE
     common/copy_lag.cpp common/page_file.cpp common/since_option.cpp
     quorum/quorum_status_text.cpp quorum/volume_change.cpp report/local_report.cpp
-    report/report_archive.cpp report/secret_filter.cpp
+    report/report_archive.cpp report/saved_decisions.cpp report/secret_filter.cpp
     ring/copy_attributes.cpp ring/metrics.cpp
     ring/peer_text.cpp ring/route_text.cpp ring/top.cpp volume/capture_file.cpp
     volume/measure_page.cpp volume/pcapng.cpp volume/slot_capture.cpp)

@@ -7,12 +7,13 @@
 namespace diskhb::control {
 
 struct report_part {
-    std::string name;                 // of its file in the archive
-    std::string source;               // the command or file that it comes from
-    std::string problem;              // why it is missing or incomplete; otherwise empty
-    std::optional<std::string> text;  // only with --print
+    std::string name;                  // of its file in the archive
+    std::string source;                // the command or file that it comes from
+    std::string problem;               // why it is missing or incomplete; otherwise empty
+    std::optional<std::string> text;   // only with --print
+    std::optional<std::string> hex{};  // in place of `text`, for a binary file
 };
-BOOST_DESCRIBE_STRUCT(report_part, (), (name, source, problem, text))
+BOOST_DESCRIBE_STRUCT(report_part, (), (name, source, problem, text, hex))
 
 struct report_node {
     std::string name;

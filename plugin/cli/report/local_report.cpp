@@ -8,15 +8,21 @@
 #include <set>
 #include <sstream>
 
+#include "diskhb/copy.hpp"
 #include "plugin/cli/report/report_archive.hpp"
+#include "plugin/cli/report/saved_decisions.hpp"
 #include "plugin/cli/report/secret_filter.hpp"
 #include "plugin/config/cluster_config.hpp"
 #include "plugin/config/host_config.hpp"
 #include "plugin/config/host_list.hpp"
+#include "plugin/group/own_record.hpp"
 #include "plugin/host/programs.hpp"
+#include "plugin/host/state_file.hpp"
 
 namespace diskhb::cli {
 namespace {
+
+constexpr const char* decisions_folder = "/var/lib/diskhb/decisions";
 
 // Replaces each command below `node` by its program. `is_command`: all values below it are
 // commands. Also looks at misplaced keys, since the file may be invalid.
@@ -42,6 +48,14 @@ void remove_arguments(toml::node& node, bool is_command, secret_filter& secrets)
     }
 }
 
+control::report_part record_part(const std::string& socket) {
+    const auto record = own_record(socket, {std::numeric_limits<std::int64_t>::max()});
+    return {"record.json",
+            "diskhb-watch or its file, and diskhbd",
+            {},
+            control::as_json(record).dump(2) + "\n"};
+}
+
 class report_collector {
   public:
     explicit report_collector(const report_options& options) : options_(options) {}
@@ -58,11 +72,24 @@ class report_collector {
             plan_quorum();
         }
         plan_volumes();
+        const auto until =
+            std::chrono::steady_clock::now() + std::chrono::seconds(options_.timeout_s);
+        auto decisions =
+            in_background("dhb-decisions", [] { return saved_decisions(decisions_folder); });
         run();
+        if (record_.valid()) {
+            parts_.push_back(record_.get());
+        }
         parts_.push_back(settings);
         for (auto& part : parts_) {
             part.text = secrets_.apply(part.text.value_or(""));
             part.problem = secrets_.apply(part.problem);
+        }
+        // The filter would damage them, and they hold no text of the user.
+        if (decisions.wait_until(until) == std::future_status::ready) {
+            std::ranges::move(decisions.get(), std::back_inserter(parts_));
+        } else {
+            parts_.push_back({"decisions", decisions_folder, "the disk is not responding", {}});
         }
         return std::move(parts_);
     }
@@ -160,6 +187,12 @@ class report_collector {
         plan_verb("verdict.txt", {"verdict", config}, "control.socket");
         plan_verb("setup-check.txt", {"setup", "--check", config, "--corosync", conf_path_},
                   "control.socket");
+        if (options_.with_history) {
+            plan_verb("history.txt", {"history", config}, "control.socket");
+        }
+        const auto socket =
+            settings_["control"]["socket"].value_or(std::string(control_socket_default));
+        record_ = in_background("dhb-record", [socket] { return record_part(socket); });
         for (std::size_t index = 0; settings_["ring"][index]; ++index) {
             if (settings_["ring"][index]["copy_target"]) {
                 plan_verb("copy-status.txt", {"copy", "status"}, "control.copy_socket");
@@ -203,6 +236,7 @@ class report_collector {
     toml::table settings_;
     secret_filter secrets_;
     std::set<std::string> volumes_;
+    std::future<control::report_part> record_;  // it takes two seconds at most
     // One element for each call of plan().
     std::vector<control::report_part> parts_;
     std::vector<daemon::program_call> calls_;

@@ -14,7 +14,8 @@ struct report_options {
     std::string config;   // diskhb.toml
     unsigned hours = 24;  // of logs
     unsigned timeout_s = 20;
-    bool no_journal = false;  // leave no copy in the journal
+    bool no_journal = false;    // leave no copy in the journal
+    bool with_history = false;  // of the cluster; it loads Corosync, so only one node asks for it
 };
 
 // collect_local_report() takes at most this much longer than its timeout.

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/algorithm/hex.hpp>
 
 #include "base/printable.hpp"
 
@@ -47,12 +48,21 @@ std::string tar_member(const std::string& folder, const std::string& name,
     return member;
 }
 
+std::optional<std::string> content_in(const control::report_part& part) {
+    try {
+        return part.hex ? boost::algorithm::unhex(*part.hex) : part.text;
+    } catch (const boost::algorithm::hex_decode_error&) {
+        return std::nullopt;
+    }
+}
+
 }  // namespace
 
 std::string parts_text(const control::report_node& node) {
     std::string text;
     for (const auto& part : node.parts) {
-        text += fmt::format("==== {}: {}\n{}\n", part.name, part.source, part.text.value_or(""));
+        text += fmt::format("==== {}: {}\n{}\n", part.name, part.source,
+                            part.text.value_or(part.hex ? "binary; see the archive\n" : ""));
     }
     return text + missing_text({node});
 }
@@ -77,22 +87,32 @@ std::string report_archive(const std::string& folder,
                            const std::vector<control::report_node>& nodes, std::time_t at) {
     std::string archive;
     std::string summary;
+    std::string last_outage;
     std::string sources;
     for (const auto& node : nodes) {
         for (const auto& part : node.parts) {
-            if (part.name == "status.txt" && part.text && !part.text->empty()) {
-                const auto headline = part.text->substr(0, part.text->find('\n'));
-                summary += printable(fmt::format("{} says: {}", node.name, headline)) + "\n";
+            const auto content = content_in(part);
+            if (!content) {
+                continue;
             }
-            if (part.text && (!part.text->empty() || part.problem.empty())) {
+            const auto headline = content->substr(0, content->find('\n'));
+            if (part.name == "status.txt" && !content->empty()) {
+                summary += printable(fmt::format("{} says: {}", node.name, headline)) + "\n";
+            } else if (part.name == "history.txt" && !content->empty()) {
+                last_outage = printable(fmt::format("the last outage, from {}/history.txt: {}",
+                                                    node.name, headline)) +
+                              "\n";
+            }
+            if (!content->empty() || part.problem.empty()) {
                 sources +=
                     printable(fmt::format("{}/{}: {}", node.name, part.name, part.source)) + "\n";
                 archive += tar_member(member_name(folder) + "/" + member_name(node.name), part.name,
-                                      *part.text, at);
+                                      *content, at);
             }
         }
     }
-    summary += missing_text(nodes) + "Next, read status.txt and check.txt of each node.\n";
+    summary +=
+        last_outage + missing_text(nodes) + "Next, read status.txt and check.txt of each node.\n";
     archive += tar_member(member_name(folder), "sources.txt", sources, at);
     archive += tar_member(member_name(folder), "summary.txt", summary, at);
     archive.append(2 * tar_block_bytes, '\0');

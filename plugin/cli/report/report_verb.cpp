@@ -93,6 +93,7 @@ std::vector<control::report_node> collect_reports(const report_command& command)
                (timeout + ssh_timeout).count());
     auto remote = std::async(std::launch::async, run_on, std::ref(others), words, timeout);
     words.insert(words.begin(), daemon::own_program());
+    words.emplace_back("--with-history");
     nodes.push_back(read_node_report(corosync::read_host_identity().node_name,
                                      daemon::run_one({words}, timeout + ssh_timeout)));
     remote.get();
@@ -123,13 +124,16 @@ int run_report(const report_command& command) {
     control::report_output output;
     if (command.print) {
         fmt::print(stderr, "diskhb: collecting for at most {} s\n", command.options.timeout_s);
-        output.nodes = {collect_local_report(command.options)};
+        auto options = command.options;
+        options.with_history |= !command.json;  // JSON is what another node asks for
+        output.nodes = {collect_local_report(options)};
     } else {
         output.nodes = collect_reports(command);
         output.file = write_archive(command.output, output.nodes);
         for (auto& node : output.nodes) {
             for (auto& part : node.parts) {
                 part.text.reset();
+                part.hex.reset();
             }
         }
     }
@@ -173,6 +177,7 @@ verb add_report(CLI::App& app) {
         ->capture_default_str();
     command->add_flag("--no-journal", chosen->options.no_journal,
                       "leave no copy in the journal for crm report and pcs cluster report");
+    command->add_flag("--with-history", chosen->options.with_history)->group("");
     command->add_option("--config", chosen->options.config, "diskhb.toml")->capture_default_str();
     command->add_flag("--json", chosen->json, "print JSON");
     return {command, [chosen] { return run_report(*chosen); }};

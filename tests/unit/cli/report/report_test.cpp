@@ -3,8 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <fstream>
 
 #include "plugin/cli/report/report_archive.hpp"
+#include "plugin/cli/report/saved_decisions.hpp"
 #include "plugin/cli/report/secret_filter.hpp"
 #include "plugin/host/programs.hpp"
 
@@ -51,6 +53,34 @@ TEST(report_archive, sums_up_what_each_node_says_and_what_is_missing) {
     EXPECT_EQ(summary.output,
               "n1 says: degraded: n2 has no network\nnot collected: n2: no answer\n"
               "Next, read status.txt and check.txt of each node.\n");
+}
+
+TEST(report_archive, has_the_last_outage_and_the_bytes_of_the_decisions_that_fit) {
+    namespace fs = std::filesystem;
+    const auto folder = testing::TempDir() + "diskhb-decisions-" + std::to_string(getpid());
+    const std::string bytes("\xff\0\nkey: 1", 9);
+    fs::create_directory(folder);
+    for (const auto* const name : {"/1.decisions", "/2.decisions", "/3.new"}) {
+        std::ofstream(folder + name) << bytes;
+    }
+    fs::resize_file(folder + "/1.decisions", decisions_bytes_max);
+    fs::create_symlink("3.new", folder + "/3.decisions");
+    control::report_node node{"n1", "", saved_decisions(folder)};
+    fs::remove_all(folder);
+    EXPECT_TRUE(saved_decisions(folder).empty());
+    node.parts.push_back({"history.txt", "", "", "noon: a cut\n  more\n"});
+    node.parts.push_back({"odd.decisions", "", "", {}, "no digits"});
+    const auto member = [&](const char* name) {
+        return daemon::run_one({{"tar", "-xO", name}, report_archive("top", {node}, 0)},
+                               std::chrono::seconds(60))
+            .output;
+    };
+    EXPECT_EQ(member("top/n1/2.decisions"), bytes);
+    EXPECT_EQ(member("top/summary.txt"),
+              "the last outage, from n1/history.txt: noon: a cut\n"
+              "not collected: n1/3.decisions: it is a link or no regular file, so it is not read\n"
+              "not collected: n1/1.decisions: a report has room for 8 MiB of decisions; copy it "
+              "yourself\nNext, read status.txt and check.txt of each node.\n");
 }
 
 TEST(run_one, leaves_no_zombie_of_a_program_that_hangs) {
