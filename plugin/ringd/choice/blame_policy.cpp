@@ -74,10 +74,8 @@ blame blame_policy::step(const path_rules& settings, const blame_input& input) {
     }
     follow_relay(input.is_relayed && settings.services == service_rule::by_host, better != nullptr,
                  found.cause);
-    // It lasts, since the evidence changes once the services have gone.
-    gives_up_ |= is_due && better != nullptr && !better->gives_up && steps_ >= affected_from_ &&
-                 !relay_.keeps_services();
-    gives_up_ &= found.is_cut_off && settings.moves_services();
+    found.reason = judge_services(settings, better, is_due);
+    gives_up_ = gives_up(found.reason);
     found.gives_up = gives_up_;
     found.roles = roles_of_others(view, input, ranking);
     found.roles[settings.node_id] = role_of(gives_up_, better != nullptr, is_due);
@@ -91,6 +89,33 @@ blame blame_policy::step(const path_rules& settings, const blame_input& input) {
             static_cast<std::uint16_t>((term_.left(steps_) + 9) / 10);
     }
     return found;
+}
+
+service_reason blame_policy::judge_services(const path_rules& settings, const side_evidence* better,
+                                            bool is_due) const noexcept {
+    if (!settings.moves_services()) {
+        return service_reason::no_standby;
+    }
+    // The standby lasts, since the evidence changes once the services have gone.
+    if (gives_up_ && !term_.is_over(steps_)) {
+        return service_reason::network_not_steady;
+    }
+    if (better == nullptr) {
+        return service_reason::no_better_side;
+    }
+    if (!is_due) {
+        return service_reason::still_waiting;
+    }
+    if (better->gives_up) {
+        return service_reason::better_side_gives_up;
+    }
+    if (const bool is_affected = steps_ >= affected_from_; !is_affected) {
+        return service_reason::clients_not_affected;
+    }
+    if (relay_.keeps_services()) {
+        return service_reason::clients_are_relayed;
+    }
+    return service_reason::cut_off;
 }
 
 void blame_policy::follow_relay(bool is_relayed, bool is_worse, shortfall cause) noexcept {

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "plugin/ringd/choice/fault_term.hpp"
+#include "plugin/ringd/choice/reasons.hpp"
 #include "plugin/ringd/choice/relay_grace.hpp"
 #include "plugin/ringd/choice/side_ranking.hpp"
 #include "plugin/rules/node_role.hpp"
@@ -26,6 +27,7 @@ struct blame {
     std::map<std::uint32_t, rules::node_role> roles{};
     // For the nodes that have given up their services, once their network has returned.
     std::map<std::uint32_t, std::uint16_t> returns_in_s{};
+    service_reason reason = service_reason::no_standby;  // for gives_up
 };
 
 struct blame_input {
@@ -51,6 +53,8 @@ class blame_policy {
   private:
     bool has_waited(bool is_worse, unsigned lost_for, unsigned wait) noexcept;
     void follow_relay(bool is_relayed, bool is_worse, shortfall cause) noexcept;
+    service_reason judge_services(const path_rules& settings, const side_evidence* better,
+                                  bool is_due) const noexcept;
 
     std::uint64_t steps_ = 0;
     std::uint64_t worse_at_ = 0;
@@ -61,6 +65,8 @@ class blame_policy {
     bool gives_up_ = false;
     fault_term term_;
     relay_grace relay_;
+    DISKHB_RECORDED_CLASS(blame_policy, steps_, worse_at_, worse_for_, head_start_, affected_from_,
+                          better_for_, gives_up_, term_, relay_)
 };
 
 }  // namespace diskhb::ringd

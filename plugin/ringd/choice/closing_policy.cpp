@@ -65,6 +65,48 @@ closing_reason reason_of(split_verdict verdict) noexcept {
     return closing_reason::none;
 }
 
+bool admits_newcomer(split_verdict verdict) noexcept {
+    return verdict == split_verdict::all_are_served || verdict == split_verdict::none_could_serve;
+}
+
+// Why a node need not wait at all; unset if it may have to.
+std::optional<arrival_reason> why_admitted(const path_rules& settings, const closing_input& input,
+                                           bool needs_evidence) {
+    if (!settings.may_leave()) {
+        return arrival_reason::never_closes;
+    }
+    if (needs_evidence ? !input.reached.empty() : is_joined(settings, input)) {
+        return arrival_reason::has_network;
+    }
+    // With quorum, only diskhbd is new, or the others need this node.
+    if (input.has_corosync && input.quorum.votes.is_quorate) {
+        return arrival_reason::quorate;
+    }
+    return input.is_drill ? std::optional(arrival_reason::drill) : std::nullopt;
+}
+
+// Why no limit runs; unset if one does.
+std::optional<limit_reason> why_unlimited(const path_rules& settings, const closing_input& input,
+                                          bool is_arriving) {
+    if (!settings.may_leave()) {
+        return limit_reason::no_limit;
+    }
+    if (is_joined(settings, input)) {
+        return limit_reason::has_network;
+    }
+    if (is_arriving) {
+        return limit_reason::arriving;
+    }
+    return input.is_drill ? std::optional(limit_reason::drill) : std::nullopt;
+}
+
+evidence_reason why_no_harm(split_verdict verdict) noexcept {
+    if (verdict == split_verdict::whole) {
+        return evidence_reason::no_split;
+    }
+    return is_harmless(verdict) ? evidence_reason::split_is_harmless : evidence_reason::not_needed;
+}
+
 }  // namespace
 
 bool has_manager(manager_state manager) noexcept {
@@ -137,21 +179,23 @@ std::optional<closing_policy::time> closing_policy::opens_in(std::uint32_t node_
     return sound_after - found->second;
 }
 
-void closing_policy::step(const path_rules& settings, const closing_input& input, time now,
-                          time passed) {
+gate_reasons closing_policy::step(const path_rules& settings, const closing_input& input, time now,
+                                  time passed) {
     const bool is_corosync_new = !input.has_corosync || now - had_corosync_at_ > passed;
     if (input.has_corosync) {
         had_corosync_at_ = now;
     } else if (now - had_corosync_at_ < first_answer) {
-        return;
+        return {};
     }
     const moment at{settings, input, now, passed,
                     needs_evidence(settings, input.manager, input.quorum.blamed)};
     follow_others(at);
-    follow_repairs(at);
-    follow_arrival(at, is_corosync_new);
-    follow_evidence(at);
-    follow_limits(at);
+    gate_reasons reasons;
+    reasons.repair = follow_repairs(at);
+    reasons.arrival = follow_arrival(at, is_corosync_new);
+    reasons.evidence = follow_evidence(at);
+    reasons.limit = follow_limits(at);
+    return reasons;
 }
 
 void closing_policy::follow_others(const moment& at) {
@@ -178,74 +222,104 @@ void closing_policy::follow_others(const moment& at) {
     }
 }
 
-void closing_policy::follow_repairs(const moment& at) {
-    const bool stays = (at.settings.services == service_rule::stay && !at.settings.on_ring_most) ||
-                       at.input.is_drill;
-    if (!is_lasting_) {
-        const bool is_needed = at.now - others_would_win_at_ >= at.settings.token;
-        if (stays || is_needed || is_joined(at.settings, at.input) || !at.settings.may_leave()) {
-            open();
+repair_reason closing_policy::follow_repairs(const moment& at) {
+    if (is_lasting_) {
+        for (auto& [node_id, sound_for] : closed_) {
+            sound_for = at.input.reached.contains(node_id) ? sound_for + at.passed : time{0};
         }
-        return;
+        std::erase_if(closed_, [&](const auto& each) {
+            return each.second >= sound_after || !at.settings.votes.contains(each.first);
+        });
     }
-    for (auto& [node_id, sound_for] : closed_) {
-        sound_for = at.input.reached.contains(node_id) ? sound_for + at.passed : time{0};
-    }
-    std::erase_if(closed_, [&](const auto& each) {
-        return each.second >= sound_after || !at.settings.votes.contains(each.first);
-    });
-    if (closed_.empty() || stays || at.input.manager == manager_state::proxmox_idle) {
+    const repair_reason reason = judge_repair(at);
+    if (!stays_closed(reason)) {
         open();
     }
+    return reason;
+}
+
+repair_reason closing_policy::judge_repair(const moment& at) const {
+    if (closed_.empty()) {
+        return is_lasting_ ? repair_reason::network_is_sound : repair_reason::not_closed;
+    }
+    if (at.input.is_drill) {
+        return repair_reason::drill;
+    }
+    if (at.settings.services == service_rule::stay && !at.settings.on_ring_most) {
+        return repair_reason::services_stay;
+    }
+    if (is_lasting_) {
+        return at.input.manager == manager_state::proxmox_idle ? repair_reason::no_guests
+                                                               : repair_reason::network_not_sound;
+    }
+    if (!at.settings.may_leave()) {
+        return repair_reason::services_stay;
+    }
+    if (is_joined(at.settings, at.input)) {
+        return repair_reason::network_is_back;
+    }
+    if (at.now - others_would_win_at_ >= at.settings.token) {
+        return repair_reason::others_need_node;
+    }
+    return repair_reason::others_go_on;
 }
 
 // A cluster manager sends services to each node that joins, and may lose track of them if that
 // node leaves seconds later. So a node without network begins with a closed ring.
-void closing_policy::follow_arrival(const moment& at, bool is_corosync_new) {
+arrival_reason closing_policy::follow_arrival(const moment& at, bool is_corosync_new) {
     const closing_input& input = at.input;
-    const bool has_network =
-        at.needs_evidence ? !input.reached.empty() : is_joined(at.settings, input);
     has_arrived_ = !is_corosync_new && (has_arrived_ || !is_arriving_);
-    // With quorum, only diskhbd is new, or the others need this node.
-    if (has_network || (input.has_corosync && input.quorum.votes.is_quorate) || input.is_drill ||
-        !at.settings.may_leave()) {
+    if (const auto reason = why_admitted(at.settings, input, at.needs_evidence)) {
         is_arriving_ = false;
-    } else if (is_corosync_new || !input.hears_others) {
+        return *reason;
+    }
+    if (is_corosync_new || !input.hears_others) {
         is_arriving_ = true;
         waited_ = {};
         unproven_for_ = std::max<time>(unproven_for_, grace);
         if (!is_lasting_) {
             open();
         }
-    } else if (is_arriving_) {
-        waited_ += at.passed;
-        is_arriving_ = !may_join(at);
-        if (is_arriving_ && !at.needs_evidence && waited_ >= forming_tokens * at.settings.token) {
-            is_arriving_ = false;
-            if (would_have_to_go(at.settings, input) &&
-                at.now - others_would_win_at_ < at.settings.token) {
-                leave(at, at.settings.on_ring_most ? closing_reason::time_limit
-                                                   : closing_reason::deadline);
-            }
-        }
+        return is_corosync_new ? arrival_reason::corosync_is_new : arrival_reason::hears_nobody;
     }
+    if (!is_arriving_) {
+        return arrival_reason::has_arrived;
+    }
+    waited_ += at.passed;
+    const arrival_reason reason = judge_wait(at);
+    is_arriving_ = is_waiting(reason);
+    if (!is_arriving_ || at.needs_evidence || waited_ < forming_tokens * at.settings.token) {
+        return reason;
+    }
+    is_arriving_ = false;
+    if (would_have_to_go(at.settings, input) && at.now - others_would_win_at_ < at.settings.token) {
+        leave(at, at.settings.on_ring_most ? closing_reason::time_limit : closing_reason::deadline);
+        return arrival_reason::must_stay_out;
+    }
+    return arrival_reason::has_waited;
 }
 
 // The wait lets the others start, connect, and weigh their evidence.
-bool closing_policy::may_join(const moment& at) const {
+arrival_reason closing_policy::judge_wait(const moment& at) const {
     if (waited_ < first_evidence) {
-        return false;
+        return arrival_reason::awaits_views;
     }
-    if (!at.needs_evidence) {
-        // After a stall of the volume nobody starts, and a watchdog may be running out.
-        const bool is_awaited = has_arrived_ && at.now - others_would_win_at_ >= at.settings.token;
-        return is_awaited || (!at.settings.on_ring_most && !at.input.quorum.blamed.is_affected);
+    if (at.needs_evidence) {
+        return admits_newcomer(at.input.evidence.verdict) ? arrival_reason::split_is_harmless
+                                                          : arrival_reason::awaits_evidence;
     }
-    const split_verdict verdict = at.input.evidence.verdict;
-    return verdict == split_verdict::all_are_served || verdict == split_verdict::none_could_serve;
+    // After a stall of the volume nobody starts, and a watchdog may be running out.
+    const bool is_awaited = has_arrived_ && at.now - others_would_win_at_ >= at.settings.token;
+    if (is_awaited) {
+        return arrival_reason::awaited;
+    }
+    if (!at.settings.on_ring_most && !at.input.quorum.blamed.is_affected) {
+        return arrival_reason::clients_not_affected;
+    }
+    return arrival_reason::awaits_membership;
 }
 
-void closing_policy::follow_evidence(const moment& at) {
+evidence_reason closing_policy::follow_evidence(const moment& at) {
     const closing_input& input = at.input;
     const split_evidence& evidence = input.evidence;
     // A stall of this process must not use up the time in which evidence can undo a close.
@@ -257,51 +331,73 @@ void closing_policy::follow_evidence(const moment& at) {
     const closing_cause cause{reason_of(evidence.verdict), evidence.node_id};
     suspended_.clear();
     if (input.is_drill) {
-        return;
+        return evidence_reason::drill;
     }
     const auto is_open = [&](std::uint32_t node_id) { return !closed_.contains(node_id); };
     if (const auto other = std::ranges::find_if(input.closed_by, is_open);
         follows && other != input.closed_by.end()) {
         close(input.apart, may_harm ? cause : closing_cause{closing_reason::by_other, *other},
               true);
-        return;
+        return evidence_reason::closed_by_other;
     }
-    if (!may_harm || is_arriving_) {
-        unproven_for_ -= is_arriving_ ? time{0} : std::min(unproven_for_, passed / forgiven_part);
-        return;
+    if (is_arriving_) {
+        return evidence_reason::arriving;
+    }
+    if (!may_harm) {
+        unproven_for_ -= std::min(unproven_for_, passed / forgiven_part);
+        return why_no_harm(evidence.verdict);
     }
     // The disk would give its vote to either half, and so perhaps to the one without clients.
     const bool is_toss =
         at.settings.arbiter == quorum_arbiter::disk && evidence.rank == tie_rank::unranked;
     if ((waits || is_toss) && evidence.verdict != split_verdict::uncarried_subnet) {
         unproven_for_ = std::max(unproven_for_, std::min<time>(unproven_for_ + passed, grace));
-        return;
+        return waits ? evidence_reason::awaits_port : evidence_reason::halves_are_unranked;
     }
-    unproven_for_ += passed;
-    if (unproven_for_ >= grace + undo_time(at.settings)) {
-        close(input.apart, cause, true);
-    } else if (unproven_for_ >= grace) {
-        suspended_ = input.apart;
-        cause_ = closed_.empty() ? cause : cause_;
-    }
+    return follow_harm(at, cause, passed);
 }
 
-void closing_policy::follow_limits(const moment& at) {
-    if (is_joined(at.settings, at.input) || is_arriving_ || at.input.is_drill ||
-        !at.settings.may_leave()) {
+evidence_reason closing_policy::follow_harm(const moment& at, closing_cause cause, time passed) {
+    unproven_for_ += passed;
+    if (unproven_for_ >= grace + undo_time(at.settings)) {
+        close(at.input.apart, cause, true);
+        return evidence_reason::closes;
+    }
+    if (unproven_for_ >= grace) {
+        suspended_ = at.input.apart;
+        cause_ = closed_.empty() ? cause : cause_;
+        return evidence_reason::suspends;
+    }
+    return evidence_reason::within_grace;
+}
+
+limit_reason closing_policy::follow_limits(const moment& at) {
+    if (const auto reason = why_unlimited(at.settings, at.input, is_arriving_)) {
         alone_since_.reset();
         closes_at_deadline_ = false;
-        return;
+        return *reason;
     }
     alone_since_ = alone_since_.value_or(at.now);
+    const bool would_others_go_on = others_would_win_at_ == at.now;
     // Not sooner: if this node left while another joins, it would stay quorate beside them.
-    const bool may_leave = others_would_win_at_ == at.now &&
-                           at.now - others_inquorate_at_ >= forming_tokens * at.settings.token;
-    closes_at_deadline_ = !closed_.empty() || (may_leave && !at.settings.on_ring_most);
-    if (const closing_reason reason = overdue_by(at);
-        reason != closing_reason::none && may_leave && closed_.empty()) {
-        leave(at, reason);
+    const bool have_formed = at.now - others_inquorate_at_ >= forming_tokens * at.settings.token;
+    closes_at_deadline_ =
+        !closed_.empty() || (would_others_go_on && have_formed && !at.settings.on_ring_most);
+    if (!closed_.empty()) {
+        return limit_reason::already_closed;
     }
+    const closing_reason overdue = overdue_by(at);
+    if (overdue == closing_reason::none) {
+        return limit_reason::within_limit;
+    }
+    if (!would_others_go_on) {
+        return limit_reason::others_would_not_go_on;
+    }
+    if (!have_formed) {
+        return limit_reason::others_are_forming;
+    }
+    leave(at, overdue);
+    return limit_reason::closes;
 }
 
 closing_reason closing_policy::overdue_by(const moment& at) const {

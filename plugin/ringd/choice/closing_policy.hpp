@@ -73,7 +73,8 @@ class closing_policy {
     };
 
     void resume(const memory& former, time now);
-    void step(const path_rules& settings, const closing_input& input, time now, time passed);
+    gate_reasons step(const path_rules& settings, const closing_input& input, time now,
+                      time passed);
 
     rules::ring_gate gate() const noexcept;
     rules::ring_gate gate_to(std::uint32_t node_id) const noexcept;
@@ -96,12 +97,14 @@ class closing_policy {
         bool needs_evidence;
     };
 
-    void follow_repairs(const moment& at);
     void follow_others(const moment& at);
-    void follow_arrival(const moment& at, bool is_corosync_new);
-    bool may_join(const moment& at) const;
-    void follow_evidence(const moment& at);
-    void follow_limits(const moment& at);
+    repair_reason follow_repairs(const moment& at);
+    repair_reason judge_repair(const moment& at) const;
+    arrival_reason follow_arrival(const moment& at, bool is_corosync_new);
+    arrival_reason judge_wait(const moment& at) const;
+    evidence_reason follow_evidence(const moment& at);
+    evidence_reason follow_harm(const moment& at, closing_cause cause, time passed);
+    limit_reason follow_limits(const moment& at);
     closing_reason overdue_by(const moment& at) const;
     void leave(const moment& at, closing_reason reason);
     void close(const std::set<std::uint32_t>& nodes, closing_cause cause, bool is_lasting);
@@ -125,6 +128,10 @@ class closing_policy {
     time busy_for_{0};  // cut off, and not known to be empty
     bool is_unfenced_ = false;
     bool closes_at_deadline_ = false;
+    DISKHB_RECORDED_CLASS(closing_policy, closed_, is_lasting_, cause_, suspended_, unproven_for_,
+                          ports_, is_arriving_, has_arrived_, had_corosync_at_, waited_,
+                          alone_since_, others_would_win_at_, others_inquorate_at_, busy_for_,
+                          is_unfenced_, closes_at_deadline_)
 };
 
 }  // namespace diskhb::ringd

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "plugin/ringd/choice/recorded.hpp"
+
 namespace diskhb::ringd {
 
 class fault_term {
@@ -30,6 +32,7 @@ class fault_term {
   private:
     unsigned length_ = least;
     std::uint64_t end_ = 0;
+    DISKHB_RECORDED_CLASS(fault_term, length_, end_)
 };
 
 }  // namespace diskhb::ringd

@@ -30,6 +30,22 @@ unsigned steps_in(std::chrono::nanoseconds time) noexcept {
     return static_cast<unsigned>(time / path_policy::step_interval);
 }
 
+// The few answers on a lossy link that knet has given up do not bring it back.
+unsigned answering_links(const peer_sight& peer) noexcept {
+    return peer.answering & (peer.up | ~peer.lossy);
+}
+
+duplicate_reason judge_duplicates(const peer_sight& peer, bool have_receipts,
+                                  stand_back stands_back) noexcept {
+    if (stands_back != stand_back::no) {
+        return duplicate_reason::stands_back;
+    }
+    if (have_receipts && peer.is_beating()) {
+        return duplicate_reason::allowed;
+    }
+    return have_receipts ? duplicate_reason::not_heard : duplicate_reason::no_receipts;
+}
+
 }  // namespace
 
 bool peer_sight::is_beating() const noexcept {
@@ -162,9 +178,7 @@ void path_policy::follow_loss(const moment& at, const peer_sight& peer, peer_sta
 
 bool path_policy::is_reached(const moment& at, const peer_sight& peer) {
     peer_state& state = states_.at(peer.node_id);
-    // The few answers on a lossy link that knet has given up do not bring it back.
-    const unsigned answering = peer.answering & (peer.up | ~peer.lossy);
-    const unsigned working = peer.up | answering;
+    const unsigned working = peer.up | answering_links(peer);
     // A service moves only for a loss that could have made Corosync alone give the node up.
     const unsigned lossy = decision_.peers[peer.node_id].avoided & peer.lossy;
     if ((working & ~lossy) != 0 || peer.unanswered_for > at.rules.token) {
@@ -172,21 +186,43 @@ bool path_policy::is_reached(const moment& at, const peer_sight& peer) {
     } else if (lossy != 0) {
         state.lossy_for += at.passed;
     }
+    const reach_reason reason = judge_reach(at, peer, state);
+    decision_.peers[peer.node_id].reasons.reach = reason;
+    if (reaches(reason)) {
+        state.reached_at = at.now;
+    }
+    return reaches(reason);
+}
+
+reach_reason path_policy::judge_reach(const moment& at, const peer_sight& peer,
+                                      const peer_state& state) {
     // knet takes seconds to notice a lost carrier. Answers are fresh, and may come by another port.
     const bool has_carrier = at.input.network.port != port_state::no_carrier;
-    bool is_so = (has_carrier ? working != 0 : answering != 0) &&
-                 state.lossy_for < at.rules.token + at.rules.consensus;
+    const reach_reason lost = has_carrier ? reach_reason::silent : reach_reason::no_carrier;
     if (at.needs_evidence) {
         // A close can be undone, so it need not wait for knet. But if knet keeps the link for
         // longer than it keeps a new one that has failed, only the probes are blocked.
         const bool trusts_knet = has_carrier && (peer.unanswered_for < falter ||
                                                  peer.unanswered_for > 5 * at.rules.token);
-        is_so = ((peer.answering | (trusts_knet ? peer.up : 0U)) & ~state.heavy_loss) != 0;
+        const unsigned working = peer.answering | (trusts_knet ? peer.up : 0U);
+        if (working == 0) {
+            return lost;
+        }
+        if ((working & ~state.heavy_loss) == 0) {
+            return reach_reason::heavy_loss;
+        }
+        return (peer.answering & ~state.heavy_loss) != 0 ? reach_reason::answers
+                                                         : reach_reason::link_is_up;
     }
-    if (is_so) {
-        state.reached_at = at.now;
+    const unsigned answering = answering_links(peer);
+    const unsigned working = peer.up | answering;
+    if (!(has_carrier ? working != 0 : answering != 0)) {
+        return lost;
     }
-    return is_so;
+    if (state.lossy_for >= at.rules.token + at.rules.consensus) {
+        return reach_reason::heavy_loss;
+    }
+    return answering != 0 ? reach_reason::answers : reach_reason::link_is_up;
 }
 
 void path_policy::weigh_partitions(const moment& at, const path_view& view, closing_input& input) {
@@ -244,7 +280,8 @@ void path_policy::follow_closing(const moment& at, const cluster_map& map, path_
         }
     }
     weigh_partitions(at, view, input);
-    closing_.step(at.rules, input, at.now, at.passed);
+    decision_.split = input.evidence.verdict;
+    decision_.reasons = closing_.step(at.rules, input, at.now, at.passed);
     if (view.report && view.report->split) {
         // The others must not take over a close that ends when they need this node.
         const bool is_soft = closing_.gate() == ring_gate::closed && !closing_.is_lasting();
@@ -305,18 +342,35 @@ void path_policy::follow_takeover(const moment& at, const view_map& fresh, path_
         }
     }
     decision_.do_others_close = does_another_give_up && do_all_close;
+    decision_.takeover = judge_takeover(at, does_another_give_up);
+    view.takes_over = takes_over(decision_.takeover);
+}
 
+takeover_reason path_policy::judge_takeover(const moment& at, bool does_another_give_up) const {
     // During a ballot, quorum may be missing for a moment.
-    const bool could_serve = at.input.votes.is_quorate || at.input.votes.of_device != 0;
-    view.takes_over =
-        decision_.blamed.is_better && could_serve &&
-        (at.rules.on_ring_most || (has_manager(at.input.manager) && does_another_give_up));
+    if (!at.input.votes.is_quorate && at.input.votes.of_device == 0) {
+        return takeover_reason::no_quorum;
+    }
     const bool closes = at.needs_evidence || closing_.is_lasting() ||
                         evidence_.verdict == split_verdict::uncarried_subnet;
     if (closes && evidence_.rank != tie_rank::no_tie) {
-        view.takes_over = evidence_.rank == tie_rank::better && could_serve &&
-                          closing_.gate() != ring_gate::arriving;
+        if (evidence_.rank != tie_rank::better) {
+            return takeover_reason::not_better;
+        }
+        return closing_.gate() == ring_gate::arriving ? takeover_reason::arriving
+                                                      : takeover_reason::better_half;
     }
+    if (!decision_.blamed.is_better) {
+        return takeover_reason::not_better;
+    }
+    if (at.rules.on_ring_most) {
+        return takeover_reason::other_has_time_limit;
+    }
+    if (!has_manager(at.input.manager)) {
+        return takeover_reason::no_manager;
+    }
+    return does_another_give_up ? takeover_reason::other_gives_up
+                                : takeover_reason::nobody_gives_up;
 }
 
 ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer) {
@@ -324,13 +378,26 @@ ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer) {
     if (is_ring_needed_ && peer.is_beating()) {
         state.is_distrusted = false;
     }
-    if (closing_.gate_to(peer.node_id) == ring_gate::closed) {
-        return ring_offer::no;
-    }
-    if (!peer.silent_for && at.now - state.known_at < patience(at.rules.token)) {
+    const offer_reason reason = judge_offer(at, peer);
+    decision_.peers[peer.node_id].reasons.offer = reason;
+    if (reason == offer_reason::not_heard_yet) {
         return ring_offer::unknown;
     }
-    return state.is_present && !state.is_distrusted ? ring_offer::yes : ring_offer::no;
+    return reason == offer_reason::offered ? ring_offer::yes : ring_offer::no;
+}
+
+offer_reason path_policy::judge_offer(const moment& at, const peer_sight& peer) const {
+    const peer_state& state = states_.at(peer.node_id);
+    if (closing_.gate_to(peer.node_id) == ring_gate::closed) {
+        return offer_reason::closed;
+    }
+    if (!peer.silent_for && at.now - state.known_at < patience(at.rules.token)) {
+        return offer_reason::not_heard_yet;
+    }
+    if (!state.is_present) {
+        return offer_reason::absent;
+    }
+    return state.is_distrusted ? offer_reason::unsteady : offer_reason::offered;
 }
 
 void path_policy::choose_gate(const moment& at, const peer_sight& peer) {
@@ -353,11 +420,23 @@ void path_policy::choose_gate(const moment& at, const peer_sight& peer) {
     const bool keeps_out = own == ring_gate::arriving && at.needs_evidence && at.input.has_corosync;
     choice.is_shut = keeps_out || theirs != ring_gate::open || own == ring_gate::suspended ||
                      (own == ring_gate::closed && closing_.is_lasting());
-    // With its quicker pings, knet would keep a lossy link that it loses without diskhb.
+    choice.reasons.mute = judge_mute(at, peer, choice.is_shut);
+    choice.muted = choice.reasons.mute == mute_reason::yields ? state.proven_loss : link_set{0};
+}
+
+// With its quicker pings, knet would keep a lossy link that it loses without diskhb.
+mute_reason path_policy::judge_mute(const moment& at, const peer_sight& peer, bool is_shut) const {
+    if (!is_shut) {
+        return mute_reason::ring_not_shut;
+    }
+    if (!at.needs_evidence) {
+        return mute_reason::no_evidence_needed;
+    }
     const bool yields = evidence_.could_others_go_on && evidence_.rank != tie_rank::better;
-    choice.muted = choice.is_shut && at.needs_evidence && yields && peer.is_beating()
-                       ? state.proven_loss
-                       : link_set{0};
+    if (yields && peer.is_beating()) {
+        return mute_reason::yields;
+    }
+    return yields ? mute_reason::not_heard : mute_reason::does_not_yield;
 }
 
 void path_policy::choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,
@@ -410,7 +489,8 @@ void path_policy::choose_network(const moment& at, const peer_sight& peer, path_
     const path_entry* const back = entry_of(peer, at.rules.node_id);
     // All packets to a node that sends no receipts would be copied for ever.
     const bool have_receipts = at.input.has_tap && back != nullptr && peer.view->acknowledges;
-    choice.may_copy = have_receipts && peer.is_beating() && choice.stands_back == stand_back::no;
+    choice.reasons.duplicates = judge_duplicates(peer, have_receipts, choice.stands_back);
+    choice.may_copy = choice.reasons.duplicates == duplicate_reason::allowed;
     const bool is_carried = choice.may_copy && peer.is_ring_sound;
     choice.avoided = is_carried ? static_cast<link_set>(entry.faulty | back->faulty) : link_set{0};
     choice.their_loss_percent = is_carried ? back->loss_percent : std::uint8_t{0};

@@ -66,6 +66,7 @@ struct peer_choice {
     closing_cause cause{};
     std::optional<std::chrono::nanoseconds> opens_in{};
     link_set muted = 0;  // lose so much that this node must drop what knet receives on them
+    peer_reasons reasons{};
 };
 
 struct path_decision {
@@ -75,6 +76,9 @@ struct path_decision {
     bool needs_evidence = false;
     // The nodes that are cut off would lose quorum, and so close their rings at the deadline.
     bool do_others_close = false;
+    split_verdict split = split_verdict::whole;  // among the nodes that the ring would join
+    gate_reasons reasons{};
+    takeover_reason takeover = takeover_reason::not_better;
 
     bool closes_ring_to(std::uint32_t node_id) const {
         const peer_choice& choice = peers.at(node_id);
@@ -118,7 +122,7 @@ class path_policy {
 
   private:
     struct peer_state {
-        explicit peer_state(time now) : known_at(now), steady_since(now) {}
+        explicit peer_state(time now = {}) : known_at(now), steady_since(now) {}
 
         time known_at;
         time steady_since;
@@ -142,6 +146,11 @@ class path_policy {
         time fluent_at{0};
         link_set was_up = 0;       // for knet, during that loss
         link_set proven_loss = 0;  // more than the probes has shown it
+        DISKHB_RECORDED_CLASS(peer_state, known_at, steady_since, is_present, has_network,
+                              is_stalled, is_distrusted, stall, earlier, to_add, without_view,
+                              steady_needed, stalled_incarnation, is_excluded, excluded_changed_at,
+                              own, seen_apart, lossy_for, reached_at, heavy_loss, fluent_at, was_up,
+                              proven_loss)
     };
     struct moment {
         const path_rules& rules;
@@ -160,12 +169,17 @@ class path_policy {
     void follow_stalls(const moment& at, const peer_sight& peer, peer_state& state) const;
     void follow_loss(const moment& at, const peer_sight& peer, peer_state& state) const;
     bool is_reached(const moment& at, const peer_sight& peer);
+    static reach_reason judge_reach(const moment& at, const peer_sight& peer,
+                                    const peer_state& state);
     void weigh_partitions(const moment& at, const path_view& view, closing_input& input);
     void follow_closing(const moment& at, const cluster_map& map, path_view& view);
     void choose_gate(const moment& at, const peer_sight& peer);
+    mute_reason judge_mute(const moment& at, const peer_sight& peer, bool is_shut) const;
     void follow_blame(const moment& at, path_view& view);
     void follow_takeover(const moment& at, const view_map& fresh, path_view& view);
+    takeover_reason judge_takeover(const moment& at, bool does_another_give_up) const;
     ring_offer offer_to(const moment& at, const peer_sight& peer);
+    offer_reason judge_offer(const moment& at, const peer_sight& peer) const;
     void choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,
                      path_entry& entry);
     void choose_network(const moment& at, const peer_sight& peer, path_entry& entry);
@@ -178,6 +192,8 @@ class path_policy {
     std::optional<time> last_step_;
     bool is_ring_needed_ = false;  // no side is quorate without it
     bool had_network_ = false;
+    DISKHB_RECORDED_CLASS(path_policy, states_, decision_, blame_, closing_, evidence_, last_step_,
+                          is_ring_needed_, had_network_)
 };
 
 }  // namespace diskhb::ringd

@@ -55,6 +55,7 @@ class port_wait {
     time left_{0};
     return_map lost_;
     return_map alone_;
+    DISKHB_RECORDED_CLASS(port_wait, shared_for_, left_, lost_, alone_)
 };
 
 }  // namespace diskhb::ringd

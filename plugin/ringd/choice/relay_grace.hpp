@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <optional>
 
+#include "plugin/ringd/choice/recorded.hpp"
+
 namespace diskhb::ringd {
 
 class relay_grace {
@@ -31,6 +33,7 @@ class relay_grace {
     static constexpr unsigned debt_most = 130;
 
     std::optional<unsigned> debt_;  // unset until the relay has served the clients
+    DISKHB_RECORDED_CLASS(relay_grace, debt_)
 };
 
 }  // namespace diskhb::ringd

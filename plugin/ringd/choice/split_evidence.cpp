@@ -57,25 +57,22 @@ tie_rank rank_in_tie(const std::vector<partition>& all, const path_rules& settin
     return blamed.node_id == settings.node_id ? tie_rank::worse : tie_rank::better;
 }
 
-void judge(const std::vector<partition>& all, const path_rules& settings, const view_map& views,
-           split_evidence& found) {
-    const auto reach_of = [](const auto& each) { return split_report_of(each.second).reach; };
-    const auto worst = std::ranges::min_element(views, {}, reach_of);
+// `worst`: of all nodes.
+split_verdict verdict_on(const std::vector<partition>& all, const path_rules& settings,
+                         client_reach worst) {
     // A fault that takes one carrier away would have taken those of the other NICs too.
     const bool is_told_by_carriers = std::ranges::count(all, true, &partition::has_carrier) <= 1;
     const client_reach needed =
         is_told_by_carriers ? client_reach::by_carrier : client_reach::served;
-    if (reach_of(*worst) >= needed && settings.services != service_rule::move) {
-        found.verdict = split_verdict::all_are_served;
-    } else if (std::ranges::none_of(all, [](const partition& each) {
-                   return each.could_be_quorate && each.best != client_reach::lost;
-               })) {
-        found.verdict = split_verdict::none_could_serve;
-    } else {
-        found.verdict = reach_of(*worst) == client_reach::lost ? split_verdict::unserved
-                                                               : split_verdict::no_evidence;
-        found.node_id = worst->first;
+    if (worst >= needed && settings.services != service_rule::move) {
+        return split_verdict::all_are_served;
     }
+    if (std::ranges::none_of(all, [](const partition& each) {
+            return each.could_be_quorate && each.best != client_reach::lost;
+        })) {
+        return split_verdict::none_could_serve;
+    }
+    return worst == client_reach::lost ? split_verdict::unserved : split_verdict::no_evidence;
 }
 
 }  // namespace
@@ -111,9 +108,12 @@ split_evidence weigh_split(const path_rules& settings, const view_map& views,
     if (counts_subnets && uncarried != views.end()) {
         found.verdict = split_verdict::uncarried_subnet;
         found.node_id = uncarried->first;
-    } else {
-        judge(all, settings, views, found);
+        return found;
     }
+    const auto reach_of = [](const auto& each) { return split_report_of(each.second).reach; };
+    const auto worst = std::ranges::min_element(views, {}, reach_of);
+    found.verdict = verdict_on(all, settings, reach_of(*worst));
+    found.node_id = is_harmless(found.verdict) ? 0 : worst->first;
     return found;
 }
 

@@ -23,10 +23,14 @@ relay_offer relay_policy::offer_of(std::uint32_t node_id, time now) const {
                                                                 : relay_offer::none;
 }
 
-std::uint32_t relay_policy::choose(port_verdict verdict,
-                                   const std::vector<std::uint32_t>& candidates, time now) const {
-    if (!is_lost(verdict) || candidates.empty()) {
-        return 0;
+relay_policy::choice relay_policy::choose(port_verdict verdict,
+                                          const std::vector<std::uint32_t>& candidates,
+                                          time now) const {
+    if (!is_lost(verdict)) {
+        return {relay_reason::nic_not_lost};
+    }
+    if (candidates.empty()) {
+        return {relay_reason::no_candidate};
     }
     const auto needed =
         verdict == port_verdict::no_carrier ? relay_offer::carrier : relay_offer::gateway;
@@ -36,16 +40,20 @@ std::uint32_t relay_policy::choose(port_verdict verdict,
         return std::tuple(is_kept && now - chosen_at_ < relay_lifetime, offer_of(each, now),
                           is_kept);
     });
-    return offer_of(best, now) >= needed ? best : 0;
+    if (offer_of(best, now) < needed) {
+        return {relay_reason::no_fitting_offer};
+    }
+    return {relay_reason::best_offer, best};
 }
 
 relay_policy::action relay_policy::step(port_verdict verdict,
                                         const std::vector<std::uint32_t>& candidates, time now) {
-    const std::uint32_t former = std::exchange(neighbour_, choose(verdict, candidates, now));
+    const choice chosen = choose(verdict, candidates, now);
+    const std::uint32_t former = std::exchange(neighbour_, chosen.neighbour);
     if (former != neighbour_) {
         chosen_at_ = now;
     }
-    action next{{former, neighbour_}};
+    action next{.to_ask = {former, neighbour_}, .reason = chosen.reason};
     next.to_ask.erase(0);
     if (is_lost(verdict) && offer_of(neighbour_, now) != relay_offer::gateway) {
         for (std::size_t count = 0; count < std::min(asked_at_once, candidates.size()); ++count) {

@@ -5,6 +5,8 @@
 #include <map>
 
 #include "plugin/ringd/choice/port_policy.hpp"
+#include "plugin/ringd/choice/reasons.hpp"
+#include "plugin/ringd/choice/recorded.hpp"
 #include "plugin/ringd/relay/relay_message.hpp"
 
 namespace diskhb::ringd {
@@ -19,6 +21,7 @@ class relay_policy {
     struct action {
         std::set<std::uint32_t> to_ask{};
         bool announces = false;  // this node's addresses, by its own port
+        relay_reason reason = relay_reason::nic_not_lost;
     };
 
     void take_offer(std::uint32_t node_id, relay_offer offer, time now);
@@ -31,10 +34,14 @@ class relay_policy {
 
   private:
     enum class debt { none, open, paid_blindly };
+    struct choice {
+        relay_reason reason = relay_reason::nic_not_lost;
+        std::uint32_t neighbour = 0;
+    };
 
     relay_offer offer_of(std::uint32_t node_id, time now) const;
-    std::uint32_t choose(port_verdict verdict, const std::vector<std::uint32_t>& candidates,
-                         time now) const;
+    choice choose(port_verdict verdict, const std::vector<std::uint32_t>& candidates,
+                  time now) const;
 
     std::map<std::uint32_t, std::pair<relay_offer, time>> offers_;
     std::uint32_t neighbour_ = 0;
@@ -42,6 +49,7 @@ class relay_policy {
     time lost_at_{0};
     std::size_t turn_ = 0;
     debt debt_ = debt::open;  // an earlier diskhbd may have crashed
+    DISKHB_RECORDED_CLASS(relay_policy, offers_, neighbour_, chosen_at_, lost_at_, turn_, debt_)
 };
 
 }  // namespace diskhb::ringd

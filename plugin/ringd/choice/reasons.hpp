@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Why the policies have decided as they did, one value for each `return`. The debug messages and
+// the saved decisions have these names.
+#pragma once
+
+#include <boost/describe/enum.hpp>
+
+namespace diskhb::ringd {
+
+// clang-format off
+// Whether this node gives up its services.
+BOOST_DEFINE_ENUM_CLASS(service_reason,
+    no_standby, no_better_side, still_waiting, better_side_gives_up, clients_not_affected,
+    clients_are_relayed,
+    // It does.
+    cut_off, network_not_steady)
+constexpr bool gives_up(service_reason reason) noexcept { return reason >= service_reason::cut_off; }
+
+// Whether it claims the services of a worse side, and a tie on the quorum disk.
+BOOST_DEFINE_ENUM_CLASS(takeover_reason,
+    no_quorum, not_better, arriving, no_manager, nobody_gives_up,
+    // It does.
+    better_half, other_has_time_limit, other_gives_up)
+constexpr bool takes_over(takeover_reason reason) noexcept {
+    return reason >= takeover_reason::better_half;
+}
+
+// Whether a closed ring stays closed.
+BOOST_DEFINE_ENUM_CLASS(repair_reason,
+    not_closed, network_is_sound, drill, services_stay, no_guests, others_need_node, network_is_back,
+    // It does.
+    network_not_sound, others_go_on)
+constexpr bool stays_closed(repair_reason reason) noexcept {
+    return reason >= repair_reason::network_not_sound;
+}
+
+// Whether a node that is no member waits behind a closed ring.
+BOOST_DEFINE_ENUM_CLASS(arrival_reason,
+    has_network, quorate, drill, never_closes, has_arrived, awaited, clients_not_affected,
+    split_is_harmless, has_waited, must_stay_out,
+    // It does.
+    corosync_is_new, hears_nobody, awaits_views, awaits_membership, awaits_evidence)
+constexpr bool is_waiting(arrival_reason reason) noexcept {
+    return reason >= arrival_reason::corosync_is_new;
+}
+
+// What the evidence about a split does to the ring.
+BOOST_DEFINE_ENUM_CLASS(evidence_reason,
+    no_split, not_needed, split_is_harmless, drill, arriving, awaits_port, halves_are_unranked,
+    within_grace, suspends, closes, closed_by_other)
+
+// What max_on_ring_s and the deadline of a standby do to it.
+BOOST_DEFINE_ENUM_CLASS(limit_reason,
+    no_limit, drill, arriving, has_network, already_closed, within_limit, others_would_not_go_on,
+    others_are_forming, closes)
+
+// Whether a network that would serve a client reaches another node.
+BOOST_DEFINE_ENUM_CLASS(reach_reason,
+    no_carrier, silent, heavy_loss,
+    // It does.
+    answers, link_is_up)
+constexpr bool reaches(reach_reason reason) noexcept { return reason >= reach_reason::answers; }
+
+// Whether this node offers its ring to that node.
+BOOST_DEFINE_ENUM_CLASS(offer_reason, not_heard_yet, closed, absent, unsteady, offered)
+
+// Whether it drops what knet receives from that node on a link with proven heavy loss.
+BOOST_DEFINE_ENUM_CLASS(mute_reason, ring_not_shut, no_evidence_needed, does_not_yield, not_heard, yields)
+
+// Whether the ring may carry duplicates to that node.
+BOOST_DEFINE_ENUM_CLASS(duplicate_reason, no_receipts, not_heard, stands_back, allowed)
+
+// Whether a neighbour relays for a NIC.
+BOOST_DEFINE_ENUM_CLASS(relay_reason, nic_not_lost, no_candidate, no_fitting_offer, best_offer)
+// clang-format on
+
+struct gate_reasons {
+    repair_reason repair = repair_reason::not_closed;
+    arrival_reason arrival = arrival_reason::corosync_is_new;
+    evidence_reason evidence = evidence_reason::no_split;
+    limit_reason limit = limit_reason::arriving;
+};
+
+struct peer_reasons {
+    reach_reason reach = reach_reason::silent;
+    offer_reason offer = offer_reason::not_heard_yet;
+    mute_reason mute = mute_reason::ring_not_shut;
+    duplicate_reason duplicates = duplicate_reason::no_receipts;
+};
+
+}  // namespace diskhb::ringd
