@@ -47,6 +47,9 @@ volume, no further write starts; the target is opened again, and refused until i
 *SIGTERM*, *SIGINT*
 	Copies the remaining new blocks, including the farewell block of a stopped diskhbd, and ends within two seconds.
 
+*SIGHUP*
+	Takes *log_level* from diskhb.toml(5). All other keys need a restart.
+
 # START
 
 If the name or address of this node is not available yet, or ring addresses do not resolve yet, diskhb-copyd waits, as

@@ -165,7 +165,7 @@ change that started it, and the previous result counts.
 	its next membership.
 
 *SIGHUP*
-	Reads the nodes in corosync.conf again and uses them. The daemon does the same when Corosync reloads the file
+	Takes *log_level* from diskhb.toml(5). Reads the nodes in corosync.conf again and uses them, as it also does when Corosync reloads the file
 	(*corosync-cfgtool -R*) and when an unknown node joins. Logs whether a restart would fail, and whether one is needed
 	for other changes. It does not apply a change of _volumes_; do not restart, but use *diskhb quorum volumes*
 	for that. If a node joins

@@ -15,7 +15,7 @@ diskhb-quorumd(8), tables *[[route]]* for other traffic over a ring, and up to f
 same on all nodes, or on all nodes of a site: nodes, node ids, ring addresses, UDP ports, timers and votes come from
 corosync.conf(5). Each daemon reads its own tables and ignores those of the others.
 
-Each daemon reads it at start. A change needs a restart of the daemon, except for the nodes of a ring, *peer_addresses* and *[paths]*, which
+Each daemon reads it at start. A change needs a restart of the daemon, except for *log_level*, and for the nodes of a ring, *peer_addresses* and *[paths]*, which
 _systemctl reload diskhbd_ applies. *diskhb check* names each key with which a daemon does not run yet, and each that differs between nodes
 although they need the same value. An unknown key, or a value of a wrong type or out of range, ends
 the daemon with exit code 3 and a one-line error that names file, line, column, key, value
@@ -80,6 +80,11 @@ the ring joins them only if none could go on without it. See _without-corosync.m
 	same on all nodes. Used only if a ring has receive volumes; 0 disables it. Default: 5420.
 
 # [process]
+
+*log_level* = "info" | "debug"
+	For diskhbd, diskhb-quorumd, diskhb-copyd and diskhb-standby on this node. Each takes a new value with _systemctl reload_ of
+	its unit, and nodes may differ. "debug" adds a line whenever the reason for a decision changes, with the inputs that matter.
+	Default: "info". diskhbd and diskhb-copyd before version 0.6.0 refuse this key.
 
 *realtime* = "auto" | true | false
 	Which threads run with SCHED_RR, priority 50, below Corosync's 99. Without real-time priority, a client that floods

@@ -10,6 +10,7 @@
 #include <set>
 
 #include "plugin/config/host_list.hpp"
+#include "plugin/config/log_config.hpp"
 #include "plugin/config/tuning_config.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
 
@@ -274,6 +275,7 @@ bool does_realtime_help(const corosync::corosync_conf& conf, const daemon::host_
 void read_scheduling(daemon::toml_section section, const corosync::corosync_conf& conf,
                      const daemon::host_questions& host, daemon_config& config) {
     const auto realtime = section.boolean_or_auto("realtime");
+    (void)daemon::wants_debug_messages(section);  // only checks it
     section.refuse_unknown_keys();
     config.realtime = realtime.value_or(false);
     if (realtime.value_or(does_realtime_help(conf, host))) {

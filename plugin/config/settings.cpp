@@ -94,8 +94,9 @@ std::string value_text(const std::string& key, const toml::node& value) {
 void add_keys(const std::string& prefix, const toml::table& table, settings& all) {
     for (const auto& [name, value] : table) {
         const auto key = prefix + printable(name.str());
-        if (is_among(key, {"cluster.nodes", "quorum.mode", "quorum.new_volumes", "quorum.volumes",
-                           "ring.receive", "ring.shared_with", "ring.volume", "route.name"})) {
+        if (is_among(key, {"cluster.nodes", "process.log_level", "quorum.mode",
+                           "quorum.new_volumes", "quorum.volumes", "ring.receive",
+                           "ring.shared_with", "ring.volume", "route.name"})) {
             continue;
         }
         if (const auto* const inner = value.as_table()) {

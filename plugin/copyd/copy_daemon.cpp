@@ -13,6 +13,7 @@
 #include "control/copy_status.hpp"
 #include "engine/engine_thread.hpp"
 #include "plugin/daemon/control_reply.hpp"
+#include "plugin/daemon/log_level.hpp"
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/process.hpp"
 
@@ -155,7 +156,7 @@ copy_daemon::copy_daemon(const ringd::daemon_config& config, spdlog::logger& log
         std::bind_front(&copy_daemon::handle_request, this));
 }
 
-void copy_daemon::run() {
+void copy_daemon::run(const std::string& config_path) {
     for (auto& ring : rings_) {
         ring.job->start();
         log_.info("ring {}: copying the slot of node {} from {} to {}", ring.config->interface,
@@ -163,8 +164,12 @@ void copy_daemon::run() {
     }
     daemon::handle_signals(
         signals_, log_,
-        [this] {
-            log_.info("SIGHUP has no effect: restart diskhb-copyd to apply a new configuration");
+        [this, config_path] {
+            if (!daemon::read_log_level(log_, config_path)) {
+                log_.info(
+                    "a reload changes only the log level: restart diskhb-copyd to apply other "
+                    "keys");
+            }
         },
         [this] { loop_.stop(); });
     daemon::repeat(loop_, change_interval, [this] { log_changes(); });
@@ -260,6 +265,9 @@ void copy_daemon::handle_copy(const control::control_request& request,
         }
         is_any = true;
         const std::uint64_t ticket = ring.job->request_copy();
+        log_.debug("ring {}: asked to copy now{}, while {}", ring.config->interface,
+                   request.wait ? " and to confirm it" : "",
+                   copy_job_state_name(ring.job->status().state));
         if (ticket == 0) {
             answer(daemon::error_reply(
                 fmt::format("ring {}: {}", ring.config->interface, state_text(ring.job->status())),

@@ -29,8 +29,8 @@ class copy_daemon {
     copy_daemon(const ringd::daemon_config& config, spdlog::logger& log);
 
     // Runs until SIGTERM or SIGINT, then copies the remaining writes and returns within two seconds
-    // even if a device hangs.
-    void run();
+    // even if a device hangs. SIGHUP reads the log level from `config_path`.
+    void run(const std::string& config_path);
 
   private:
     struct copied_ring {

@@ -5,6 +5,7 @@
 
 #include "plugin/copyd/copy_daemon.hpp"
 #include "plugin/copyd/target_check.hpp"
+#include "plugin/daemon/log_level.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/daemon/program.hpp"
 #include "plugin/daemon/startup_wait.hpp"
@@ -33,8 +34,9 @@ int run(const program_options& chosen) {
     if (!config) {
         return exit_ok;
     }
+    read_log_level(*log, chosen.config);
     keep_memory(*log);
-    copy_daemon(*config, *log).run();
+    copy_daemon(*config, *log).run(chosen.config);
     return exit_ok;
 }
 

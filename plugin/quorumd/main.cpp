@@ -3,6 +3,7 @@
 #include <spdlog/logger.h>
 
 #include "plugin/config/quorum_config.hpp"
+#include "plugin/daemon/log_level.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/daemon/program.hpp"
 #include "plugin/daemon/startup_wait.hpp"
@@ -57,6 +58,7 @@ int run(const daemon::program_options& chosen) {
         return exit_ok;
     }
     const auto warnings = check_or_refuse(*config);
+    daemon::read_log_level(*log, chosen.config);
     daemon::keep_memory(*log);
     for (const auto& warning : warnings) {
         log->warn("{}", warning.text);

@@ -105,6 +105,13 @@ std::string why_not_take_back(const volume_agreement& agreement) {
 // must not wait for a volume.
 constexpr std::uint64_t ready_at_most_ns = 10'000'000'000;
 
+std::string count_text(const quorum_news& news) {
+    return fmt::format(
+        "{} of {} votes in ring {}; devices are alive on nodes [{}], and the nodes alone {}",
+        news.total_votes, news.expected_votes, ring_text(news.ring),
+        fmt::join(news.with_device, " "), news.nodes_suffice ? "suffice" : "do not suffice");
+}
+
 }  // namespace
 
 quorum_daemon::quorum_daemon(const quorum_config& config, spdlog::logger& log)
@@ -565,6 +572,9 @@ void quorum_daemon::handle_quorum(const quorum_news& news) {
                   news.is_quorate ? "quorate" : "no quorum", news.total_votes, news.expected_votes,
                   news.quorum);
     }
+    if (const auto text = count_text(news); text != count_text(last_news_)) {
+        log_.debug("Corosync: {}", text);
+    }
     corosync_.is_quorate = news.is_quorate;
     corosync_.expected_votes = news.expected_votes;
     last_news_ = news;
@@ -703,6 +713,7 @@ void quorum_daemon::watch() {
     if (text != status_text_) {
         status_text_ = std::move(text);
         daemon::notify_status(status_text_);
+        log_.debug("lease: {}", status_text_);
     }
 }
 

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "plugin/daemon/log_level.hpp"
 #include "plugin/quorumd/quorum_daemon.hpp"
 
 namespace diskhb::quorumd {
@@ -188,9 +189,10 @@ bool quorum_daemon::know_all(const std::vector<std::uint32_t>& members) const {
     return has_all(config_.nodes, members);
 }
 
-// Called on SIGHUP. Changes to anything but the nodelist require a restart of diskhb-quorumd, which
-// does not cost the other nodes their votes.
+// Called on SIGHUP. Changes to anything but the nodelist and the log level require a restart of
+// diskhb-quorumd, which does not cost the other nodes their votes.
 void quorum_daemon::reload() {
+    daemon::read_log_level(log_, config_.path);
     read_nodes();
     compare_with_file();
 }

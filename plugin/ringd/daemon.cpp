@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "plugin/daemon/control_reply.hpp"
+#include "plugin/daemon/log_level.hpp"
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/host/corosync_answer.hpp"
@@ -323,6 +324,8 @@ void ring_daemon::on_reload(const daemon_config& read, const toml::table& root, 
     if (!was_asked) {
         return;
     }
+    const bool has_other_level =
+        reload_error_.empty() && daemon::take_log_level(log_, root, config_path_);
     if (!reload_error_.empty()) {
         log_.error("nothing was reloaded: {}", reload_error_);
     } else if (!nodes.empty()) {
@@ -331,7 +334,7 @@ void ring_daemon::on_reload(const daemon_config& read, const toml::table& root, 
         log_.info("reloaded: [paths] has changed");
     } else if (has_other_paths) {
         log_.info("reloaded: the addresses for peers have changed");
-    } else if (needs_restart.empty()) {
+    } else if (needs_restart.empty() && !has_other_level) {
         log_.info("{} and {} have no change that diskhbd must apply", config_path_,
                   config_.corosync_conf_path);
     }

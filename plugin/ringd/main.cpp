@@ -8,6 +8,7 @@
 #include "device/key_file.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/config/tuning_config.hpp"
+#include "plugin/daemon/log_level.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/daemon/program.hpp"
 #include "plugin/daemon/startup_wait.hpp"
@@ -96,6 +97,7 @@ int run(const program_options& chosen) {
     if (!config) {
         return exit_ok;
     }
+    take_log_level(*log, root, chosen.config);
     for (const auto& ring : config->rings) {
         if (const auto warning = ttl_warning(ring.interface, ring.engine); !warning.empty()) {
             log->warn("{}", warning);

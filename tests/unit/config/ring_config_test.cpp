@@ -294,6 +294,8 @@ TEST(config, names_location_key_value_and_range_of_a_bad_value) {
     EXPECT_THAT(error_of_line("interface = \"a%d\""), HasSubstr("no space"));
     EXPECT_THAT(error_of_line("interface = \"\""), HasSubstr("must be a non-empty string"));
     EXPECT_THAT(error_of("[control]\nsocket = \"x.sock\"\n"), HasSubstr("absolute path"));
+    EXPECT_THAT(error_of(std::string(smallest) + "[process]\nlog_level = \"loud\"\n"),
+                HasSubstr("\"debug\""));
     EXPECT_THAT(error_of(std::string(smallest) + "[process]\nrealtime = \"yes\"\n"),
                 HasSubstr("true or false"));
 }

@@ -130,7 +130,7 @@ TEST(settings_check, takes_a_default_that_is_written_out_for_no_change) {
         std::string(route) +
         "name = 'route-1'\ndown_after = 3\nup_after = 5\nprobe_interval_ms = 500\n"
         "[paths]\navoid_faulty_network = false\nrelay = false\nstop_deadline_s = 10\n"
-        "[process]\nrealtime = 'auto'\n[control]\nrequest_port = 5420\n"
+        "[process]\nrealtime = 'auto'\nlog_level = 'debug'\n[control]\nrequest_port = 5420\n"
         "[quorum]\nscore = 0\ntie_breaker = 'lowest'\ninterval_ms = 500\ndrop_ms = 3000\n"
         "settle_ms = 1000\nmargin_ms = 500\nheuristics.mode = 'off'");
     EXPECT_EQ(settings_of(written), settings_of(plain));
