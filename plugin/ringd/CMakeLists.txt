@@ -8,6 +8,12 @@ add_library(diskhb_ringd_choice STATIC
 target_include_directories(diskhb_ringd_choice PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(diskhb_ringd_choice PUBLIC diskhb_internal diskhb_net)
 
+# What saves the decisions, and the relay's policy, so that the replay needs no other part of diskhbd.
+add_library(diskhb_ringd_replay STATIC
+    replay/decision_store.cpp replay/path_recorder.cpp replay/reason_watch.cpp replay/step_tape.cpp
+    relay/relay_policy.cpp relay/relay_recorder.cpp)
+target_link_libraries(diskhb_ringd_replay PUBLIC diskhb_common)
+
 # The way of a packet between the interface and the engine, which is fully optimized.
 add_library(diskhb_ringd_tunnel STATIC
     tunnel/route_table.cpp tunnel/route_tunnel.cpp tunnel/tun_device.cpp tunnel/tun_reader.cpp
@@ -15,7 +21,7 @@ add_library(diskhb_ringd_tunnel STATIC
 target_link_libraries(diskhb_ringd_tunnel PUBLIC diskhb_common)
 
 # diskhbd. Everything but main() is in a library, so that tests can link it. The library has these
-# layers, each of which uses only the layers before it: choice; config; sense, kernel, tunnel and copy; link; tap; path;
+# layers, each of which uses only the layers before it: choice; config; sense, kernel, tunnel and copy; link; tap; replay; path;
 # route and peer; relay; the files in this directory.
 add_library(diskhb_ringd STATIC
     config/node_list.cpp config/running_addresses.cpp config/running_settings.cpp
@@ -34,9 +40,9 @@ add_library(diskhb_ringd STATIC
     peer/own_subnets.cpp peer/shared_subnets.cpp peer/subnet_list.cpp peer/subnet_survey.cpp peer/subnet_watch.cpp
     peer/peer_policy.cpp peer/peer_routes.cpp peer/peer_service.cpp
     relay/address_claims.cpp relay/cut_ports.cpp relay/lent_port.cpp
-    relay/next_hops.cpp relay/relay_report.cpp relay/port_inlet.cpp relay/relay_message.cpp relay/relay_policy.cpp relay/relay_service.cpp
+    relay/next_hops.cpp relay/relay_report.cpp relay/port_inlet.cpp relay/relay_message.cpp relay/relay_service.cpp
     control_protocol.cpp daemon.cpp)
-target_link_libraries(diskhb_ringd PUBLIC diskhb_ringd_tunnel)
+target_link_libraries(diskhb_ringd PUBLIC diskhb_ringd_replay diskhb_ringd_tunnel)
 
 add_executable(diskhbd main.cpp)
 target_link_libraries(diskhbd PRIVATE diskhb_ringd)

@@ -40,3 +40,4 @@ target_link_libraries(diskhb_sim_headers PRIVATE GTest::gtest)
 use_headers(diskhb_sim_headers diskhb_simulation diskhb_sim sim_tests)
 
 add_subdirectory(paths)
+add_subdirectory(replay)

@@ -273,7 +273,7 @@ void path_service::step() {
             input.peers.push_back(sight_of(node_id, answer, findings));
         }
     }
-    decision_ = policy_.step(config_.rules, input, now);
+    decision_ = recorder_.step(policy_, config_.rules, input, now);
     apply(decision_);
     muter_.step(decision_, config_, findings, *own);
     keep_record(input, now);

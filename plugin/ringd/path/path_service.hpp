@@ -17,6 +17,7 @@
 #include "plugin/ringd/path/loss_report.hpp"
 #include "plugin/ringd/path/manager_watch.hpp"
 #include "plugin/ringd/path/path_report.hpp"
+#include "plugin/ringd/replay/path_recorder.hpp"
 #include "plugin/ringd/sense/sensor.hpp"
 
 namespace diskhb::ringd {
@@ -99,6 +100,7 @@ class path_service {
     flow_watch flows_;
     link_muter muter_;
     path_policy policy_;
+    path_recorder recorder_{log_};
     path_decision decision_;
     path_report words_;
     loss_report faults_;

@@ -196,6 +196,7 @@ void relay_service::step() {
     follow_lent_ports();
     want_detours();
     journal_.step(report());
+    decisions_.step(relay_now());
 }
 
 // --- The node that has lost its port.
@@ -217,7 +218,8 @@ relay_policy::action relay_service::decide(const network_facts& port) {
     const bool may_ask = state.obstacle.empty() && (port.cluster_link || port.is_lit_elsewhere);
     const auto candidates = may_ask ? candidates_for(port) : std::vector<std::uint32_t>();
     const std::uint32_t former = state.policy.neighbour();
-    auto action = state.policy.step(seen_.verdict_on(port), candidates, relay_now());
+    auto action = state.recorder.step(state.policy, seen_.verdict_on(port), candidates, relay_now(),
+                                      {the_.config.node_id, port.link.name, decisions_, the_.log});
     if (state.policy.neighbour() != former) {
         state.confirmed.clear();
     }
@@ -254,7 +256,7 @@ void relay_service::ask(const network_facts& port, const std::set<std::uint32_t>
 void relay_service::on_offer(std::uint32_t from, const network_facts& port,
                              const relay_message& offer) {
     own_port& state = states_[port.link.name];
-    state.policy.take_offer(from, offer.offer, relay_now());
+    state.recorder.take_offer(from, offer.offer, relay_now());
     if (state.policy.neighbour() == from) {
         state.confirmed = offer.addresses;
         if (offer.mtu_bytes != 0 &&

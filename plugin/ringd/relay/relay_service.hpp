@@ -12,6 +12,7 @@
 #include "plugin/ringd/path/path_service.hpp"
 #include "plugin/ringd/relay/cut_ports.hpp"
 #include "plugin/ringd/relay/lent_port.hpp"
+#include "plugin/ringd/relay/relay_recorder.hpp"
 #include "plugin/ringd/relay/relay_report.hpp"
 
 namespace diskhb::ringd {
@@ -41,6 +42,7 @@ class relay_service {
   private:
     struct own_port {
         relay_policy policy;
+        relay_recorder recorder;
         std::string obstacle;                    // to being relayed
         std::string error;                       // of lending
         std::vector<net::ip_address> confirmed;  // the neighbour claims these
@@ -83,6 +85,7 @@ class relay_service {
     std::future<std::set<std::string>> next_to_volumes_;
     std::map<net::ip_address, net::mac_address> node_macs_;
     relay_journal journal_;
+    decision_store decisions_{the_.log};
     unsigned steps_ = 0;
     boost::asio::thread_pool slow_{1};
     priority_mutex lock_;  // for changing lent_, and for using it on another thread
