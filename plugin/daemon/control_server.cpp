@@ -2,6 +2,7 @@
 #include "plugin/daemon/control_server.hpp"
 
 #include <fmt/format.h>
+#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -98,11 +99,19 @@ class control_server::session : public std::enable_shared_from_this<session> {
         }
         const std::string line = input_.substr(0, size - 1);
         input_.erase(0, size);
-        handler_(line, [self = shared_from_this()](std::string reply) {
+        answer_function answer([self = shared_from_this()](std::string reply) {
             asio::post(self->socket_.get_executor(), [self, reply = std::move(reply)]() mutable {
                 self->write(std::move(reply));
             });
         });
+        answer.is_awaited = [self = shared_from_this()] { return !self->has_hung_up(); };
+        handler_(line, std::move(answer));
+    }
+
+    // A client that has only shut down its sending still waits.
+    bool has_hung_up() {
+        pollfd watched{socket_.native_handle(), 0, 0};
+        return poll(&watched, 1, 0) == 1;
     }
 
     void write(std::string reply) {

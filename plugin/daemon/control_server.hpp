@@ -17,8 +17,14 @@ namespace diskhb::daemon {
 
 class control_server {
   public:
-    // Sends the reply. Must be called once for each request, immediately or later, on any thread.
-    using answer_function = std::function<void(std::string reply)>;
+    // Sends the reply. Call it once for each request, immediately or later, on any thread. Without
+    // a call, the connection is closed when the last copy has gone.
+    struct answer_function : std::function<void(std::string reply)> {
+        using std::function<void(std::string reply)>::function;
+
+        // Whether the client is still there. Call on the io_context's thread.
+        std::function<bool()> is_awaited = [] { return true; };
+    };
     using request_handler = std::function<void(const std::string& line, answer_function answer)>;
 
     // Beyond this limit, a connection replaces the one that has been idle longest; if none is idle,
