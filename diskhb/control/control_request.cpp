@@ -76,6 +76,18 @@ control_request parse_copy(const json& object) {
     return request;
 }
 
+control_request parse_episodes(const json& object) {
+    control_request request;
+    request.verb = request_verb::episodes;
+    if (const auto after = object.find("after"); after != object.end()) {
+        if (!after->is_string()) {
+            return invalid("\"after\" must be the \"generation\" of an earlier reply");
+        }
+        request.after = after->get<std::string>();
+    }
+    return request;
+}
+
 }  // namespace
 
 control_request parse_request(std::string_view line) {
@@ -88,6 +100,9 @@ control_request parse_request(std::string_view line) {
         return invalid("\"verb\" is missing");
     }
     control_request request;
+    if (*verb == "episodes") {
+        return parse_episodes(object);
+    }
     if (*verb == "ping") {
         return parse_ping(object);
     }
@@ -101,7 +116,8 @@ control_request parse_request(std::string_view line) {
     } else if (*verb == "services") {
         request.verb = request_verb::services;
     } else {
-        request.error = "unknown verb; valid verbs are status, ping, copy, services and version";
+        request.error =
+            "unknown verb; valid verbs are status, ping, copy, services, episodes and version";
     }
     return request;
 }

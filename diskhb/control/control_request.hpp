@@ -25,6 +25,7 @@ struct control_request {
     std::uint32_t node_id = 0;  // ping: target; copy: node whose writes are copied (0: this node)
     bool wait = false;          // copy: reply only when replication is complete
     std::chrono::milliseconds timeout{1000};
+    std::string after;  // episodes: the reply waits while this is the generation
 };
 control_request parse_request(std::string_view line);
 

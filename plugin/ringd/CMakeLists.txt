@@ -21,12 +21,15 @@ add_library(diskhb_ringd_tunnel STATIC
 target_link_libraries(diskhb_ringd_tunnel PUBLIC diskhb_common)
 
 # diskhbd. Everything but main() is in a library, so that tests can link it. The library has these
-# layers, each of which uses only the layers before it: choice; config; sense, kernel, tunnel and copy; link; tap; replay; path;
+# layers, each of which uses only the layers before it: choice; config; sense, kernel, tunnel and copy; link; tap; episode and replay; path;
 # route and peer; relay; the files in this directory.
 add_library(diskhb_ringd STATIC
     config/node_list.cpp config/running_addresses.cpp config/running_settings.cpp
     copy/copy_command.cpp copy/copy_message.cpp copy/copy_network.cpp copy/copy_report.cpp
     copy/copy_runner.cpp copy/copy_service.cpp
+    episode/episode_finder.cpp episode/episode_journal.cpp episode/episode_list.cpp episode/episode_service.cpp
+    episode/nic_signs.cpp episode/node_signs.cpp episode/pair_signs.cpp episode/ring_sights.cpp episode/scene.cpp
+    episode/sign.cpp
     kernel/detour_table.cpp kernel/netfilter_socket.cpp kernel/reconciler.cpp kernel/table_keeper.cpp
     kernel/chain_reader.cpp kernel/evaded_filters.cpp kernel/wish.cpp
     link/change_log.cpp link/last_resort.cpp link/ring_interface.cpp link/running_ring.cpp

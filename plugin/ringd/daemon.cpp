@@ -81,11 +81,12 @@ ring_daemon::ring_daemon(daemon_config config, toml::table root, std::string con
             },
             log_));
     }
-    paths_ = std::make_unique<path_service>(rings_, sensor_, log_, [this](const peer_probe& probe) {
-        if (peers_) {
-            asio::post(loop_, [this, probe] { peers_->on_firewall_test(probe); });
-        }
-    });
+    paths_ = std::make_unique<path_service>(
+        rings_, sensor_, episodes_, log_, [this](const peer_probe& probe) {
+            if (peers_) {
+                asio::post(loop_, [this, probe] { peers_->on_firewall_test(probe); });
+            }
+        });
     for (const auto& ring : rings_) {
         if (ring->config().interface == config_.peers.ring) {
             peers_ = std::make_unique<peer_service>(loop_, config_, *ring, *paths_, sensor_,
@@ -146,6 +147,7 @@ void ring_daemon::follow_network() {
     sensor_.step();
     if (relay_) {
         relay_->step();
+        paths_->take_relayed(relay_->report().ports);
     }
     reconciler_.step();
 }
@@ -522,9 +524,12 @@ void ring_daemon::handle_request(const std::string& line,
             copies_->handle(request, answer);
             return;
         case control::request_verb::services:
+            episodes_.take_request(line);
             answer(paths_->manager().answer(line));
             return;
         case control::request_verb::episodes:
+            episodes_.answer(request.after, answer);
+            return;
         case control::request_verb::invalid:
             break;
     }

@@ -39,5 +39,6 @@ add_headers(diskhb_sim_headers ${library_headers} <gtest/gtest.h>)
 target_link_libraries(diskhb_sim_headers PRIVATE GTest::gtest)
 use_headers(diskhb_sim_headers diskhb_simulation diskhb_sim sim_tests)
 
+add_subdirectory(episodes)
 add_subdirectory(paths)
 add_subdirectory(replay)

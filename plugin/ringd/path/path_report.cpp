@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "plugin/daemon/message_ids.hpp"
+#include "plugin/ringd/episode/episode_journal.hpp"
 
 namespace diskhb::ringd {
 
@@ -63,24 +64,9 @@ std::string stand_back_text(std::uint32_t node_id, const peer_choice& choice) {
                              choice.gap.first, choice.gap.second);
 }
 
-std::string reason_text(closing_reason reason, const std::string& who) {
-    switch (reason) {
-        case closing_reason::time_limit:
-            return fmt::format("{} had no network for max_on_ring_s", who);
-        case closing_reason::deadline:
-            return fmt::format("{} was not empty at stop_deadline_s", who);
-        case closing_reason::unserved:
-            return fmt::format("clients could not reach {}", who);
-        case closing_reason::no_evidence:
-            return fmt::format("nothing showed that clients reach {}", who);
-        case closing_reason::uncarried_subnet:
-            return fmt::format("it could not replace a lost subnet of {}", who);
-        case closing_reason::by_other:
-            return fmt::format("{} has closed it", who);
-        case closing_reason::none:
-            break;
-    }
-    return {};
+// ring_closed tells each close. Those that the releases before it had keep their message too.
+bool is_standing_back(const peer_choice& choice) noexcept {
+    return choice.cause.reason <= closing_reason::deadline;
 }
 
 // Adds the counts; returns the worst network to the node that is faulty, if any.
@@ -151,11 +137,7 @@ std::string closing_text(const peer_choice& choice,
     if (!choice.is_shut || choice.cause.reason == closing_reason::none) {
         return {};
     }
-    const auto name = names.find(choice.cause.node_id);
-    const std::string who = name == names.end() || name->second.empty()
-                                ? fmt::format("node {}", choice.cause.node_id)
-                                : name->second;
-    std::string text = reason_text(choice.cause.reason, who);
+    std::string text = why_closed(choice.cause, names);
     if (choice.opens_in) {
         text += fmt::format("; the network works again, so the ring opens in {} s",
                             std::chrono::ceil<std::chrono::seconds>(*choice.opens_in).count());
@@ -166,7 +148,7 @@ std::string closing_text(const peer_choice& choice,
     return choice.muted == 0 ? text : text + ", and Corosync gets nothing from the lossy link";
 }
 
-std::string evidence_text(const path_decision& decision,
+std::string evidence_text(const path_decision& decision, rules::manager_state manager,
                           const std::map<std::uint32_t, std::string>& names) {
     const blame& now = decision.blamed;
     const char* const fault = shortfall_text(now.cause);
@@ -178,7 +160,7 @@ std::string evidence_text(const path_decision& decision,
         text = "diskhb cannot tell whose network has failed, so no service moves";
     }
     for (const auto& [node_id, role] : now.roles) {
-        if (rules::gives_up(role) && names.contains(node_id)) {
+        if (has_manager(manager) && rules::gives_up(role) && names.contains(node_id)) {
             text += fmt::format("{}services avoid {} until its network is steady",
                                 text.empty() ? "" : "; ", names.at(node_id));
             if (const auto end = now.returns_in_s.find(node_id); end != now.returns_in_s.end()) {
@@ -230,18 +212,18 @@ std::vector<path_event> path_report::take(std::uint32_t node_id, const peer_choi
                                       fmt::join(added, ", "), who(), now.detail),
                           daemon::message_id::network_avoided});
     }
-    if (now.ring_stands_back && !before.ring_stands_back) {
-        const char* const state = facts.closing.empty() ? "stands back from" : "is closed to";
-        events.push_back({true, fmt::format("the ring {} {}: {}", state, who(), now.detail),
+    now.changes =
+        before.changes + events.size() + (now.ring_stands_back != before.ring_stands_back ? 1 : 0);
+    if (now.ring_stands_back && (facts.closing.empty() || is_standing_back(choice)) &&
+        standing_back_.insert(node_id).second) {
+        events.push_back({true, fmt::format("the ring stands back from {}: {}", who(), now.detail),
                           daemon::message_id::ring_stands_back});
-    } else if (!now.ring_stands_back && before.ring_stands_back && facts.closing.empty()) {
+    } else if (!now.ring_stands_back && facts.closing.empty() &&
+               standing_back_.erase(node_id) != 0) {
         // A node that has only fallen silent finds the ring still closed when it returns.
-        const char* const state =
-            before.cause == "closed" ? "is open again to" : "no longer stands back from";
-        events.push_back(
-            {false, fmt::format("the ring {} {}", state, who()), daemon::message_id::ring_is_back});
+        events.push_back({false, fmt::format("the ring no longer stands back from {}", who()),
+                          daemon::message_id::ring_is_back});
     }
-    now.changes = before.changes + events.size();
     before = std::move(now);
     return events;
 }

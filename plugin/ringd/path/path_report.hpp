@@ -31,7 +31,7 @@ struct path_facts {
 path_event mark_event(const blame& now);
 // Whose port has failed, or that nobody can tell. Empty if no node is apart, or the sizes of the
 // sides tell it.
-std::string evidence_text(const path_decision& decision,
+std::string evidence_text(const path_decision& decision, rules::manager_state manager,
                           const std::map<std::uint32_t, std::string>& names);
 // Why the ring to a node is closed, and until when. Empty unless it passes nothing.
 std::string closing_text(const peer_choice& choice,
@@ -48,6 +48,7 @@ class path_report {
 
   private:
     std::map<std::uint32_t, control::node_path_status> nodes_;
+    std::set<std::uint32_t> standing_back_;  // by the last event
 };
 
 }  // namespace diskhb::ringd

@@ -16,6 +16,7 @@
 #include "plugin/host/drill_mark.hpp"
 #include "plugin/net/neighbour_socket.hpp"
 #include "plugin/ringd/choice/ring_choice.hpp"
+#include "plugin/ringd/episode/ring_sights.hpp"
 #include "plugin/ringd/path/nodes_on_ring.hpp"
 #include "plugin/ringd/path/services_report.hpp"
 #include "plugin/ringd/sense/cluster_doubt.hpp"
@@ -163,8 +164,13 @@ closing_cause cause_in(const daemon::network_record& record) noexcept {
 }  // namespace
 
 path_service::path_service(const std::vector<std::unique_ptr<running_ring>>& rings, sensor& network,
-                           spdlog::logger& log, network_watch::firewall_listener on_firewall_test)
-    : sensor_(network), log_(log), watch_(loop_, std::move(on_firewall_test)), flows_(rings) {
+                           episode_service& episodes, spdlog::logger& log,
+                           network_watch::firewall_listener on_firewall_test)
+    : sensor_(network),
+      episodes_(episodes),
+      log_(log),
+      watch_(loop_, std::move(on_firewall_test)),
+      flows_(rings) {
     for (const auto& ring : rings) {
         rings_.push_back({ring.get(), ring->config().link});
         ring_links_ |= bit_of(ring->config().link);
@@ -231,6 +237,16 @@ void path_service::take_uncarried(std::string why) {
     uncarried_ = std::move(why);
 }
 
+void path_service::take_carried(std::set<net::ip_address> addresses) {
+    const std::lock_guard lock(mutex_);
+    carried_ = std::move(addresses);
+}
+
+void path_service::take_relayed(std::vector<control::relayed_port_status> ports) {
+    const std::lock_guard lock(mutex_);
+    relayed_ = std::move(ports);
+}
+
 void path_service::step() {
     const nanoseconds now(system_clock().now_ns());
     const auto answer = corosync_.latest();
@@ -285,6 +301,7 @@ void path_service::step() {
     peer_states peers{std::move(findings), answer, is_drill};
     peers.for_host = doubts_of(input, peers.addresses, decision_.blamed);
     tell(input, peers, *own);
+    find_episodes(input, peers, *own);
     sensor_.publish(std::move(peers));
     if (steps_++ % (answer.is_refused ? steps_per_refused_query : steps_per_query) == 0) {
         corosync_.ask(std::move(others));
@@ -506,14 +523,15 @@ void path_service::tell(const path_input& input, const peer_states& peers, const
             log_event(log_, event);
         }
     }
-    control::paths_status status{config_.avoids_faulty_network,
-                                 with_losses(input, answer),
-                                 problems(input, answer, findings),
-                                 flows_.obstacles(),
-                                 name_of(input.network.port),
-                                 decision_.blamed.is_cut_off,
-                                 input.is_drill ? "" : evidence_text(decision_, config_.names),
-                                 services_report(config_, decision_, input.manager, own)};
+    control::paths_status status{
+        config_.avoids_faulty_network,
+        with_losses(input, answer),
+        problems(input, answer, findings),
+        flows_.obstacles(),
+        name_of(input.network.port),
+        decision_.blamed.is_cut_off,
+        input.is_drill ? "" : evidence_text(decision_, input.manager, config_.names),
+        services_report(config_, decision_, input.manager, own)};
     for (const std::string& each : failures(own)) {
         status.failures.push_back(each);
         status.problems.push_back(each);
@@ -526,6 +544,35 @@ void path_service::tell(const path_input& input, const peer_states& peers, const
     }
     const std::lock_guard lock(mutex_);
     status_ = std::move(status);
+}
+
+void path_service::find_episodes(const path_input& input, const peer_states& peers,
+                                 const own_states& own) {
+    episode_input facts{.rules = config_.rules,
+                        .paths = input,
+                        .decision = decision_,
+                        .findings = peers.addresses,
+                        .networks = own.networks,
+                        .members = members_,
+                        .patience = in_ms(loss_report::patience_of(config_)),
+                        .has_host_list = config_.has_host_list()};
+    for (const ring_state& each : rings_) {
+        add_ring(each.engine, facts);
+    }
+    for (auto& [node_id, sight] : facts.rings) {
+        sight.has_link = (links_up(peers.corosync, node_id) & ring_links_) != 0;
+    }
+    {
+        const std::lock_guard lock(mutex_);
+        facts.relayed = relayed_;
+        facts.carried = carried_;
+    }
+    const clock_reading now = read_clocks();
+    const auto found = finder_.step(facts, now.steady);
+    episodes_.step(found, decision_.blamed.returns_in_s, now);
+    for (const log_line& line : journal_.step(found, config_.names)) {
+        log_event(log_, {line.level != log_level::info, line.text, line.message_id});
+    }
 }
 
 void path_service::name_partners(const link_monitor::answer& answer) {

@@ -11,6 +11,9 @@
 #include <vector>
 
 #include "plugin/host/network_record.hpp"
+#include "plugin/ringd/episode/episode_finder.hpp"
+#include "plugin/ringd/episode/episode_journal.hpp"
+#include "plugin/ringd/episode/episode_service.hpp"
 #include "plugin/ringd/link/running_ring.hpp"
 #include "plugin/ringd/path/flow_watch.hpp"
 #include "plugin/ringd/path/link_muter.hpp"
@@ -24,10 +27,11 @@ namespace diskhb::ringd {
 
 class path_service {
   public:
-    // The rings, the sensor and the log must outlive the service. `on_firewall_test` is called on
-    // its thread.
+    // The rings, the sensor, the episodes and the log must outlive the service. `on_firewall_test`
+    // is called on its thread.
     path_service(const std::vector<std::unique_ptr<running_ring>>& rings, sensor& network,
-                 spdlog::logger& log, network_watch::firewall_listener on_firewall_test);
+                 episode_service& episodes, spdlog::logger& log,
+                 network_watch::firewall_listener on_firewall_test);
     ~path_service() { stop(); }
     path_service(const path_service&) = delete;
     path_service& operator=(const path_service&) = delete;
@@ -42,6 +46,9 @@ class path_service {
 
     // Why `peers` does not carry a lost subnet of the nodes now; empty if it carries them all.
     void take_uncarried(std::string why);
+    // For the episodes: the addresses that `peers` carries, and the ports that are relayed.
+    void take_carried(std::set<net::ip_address> addresses);
+    void take_relayed(std::vector<control::relayed_port_status> ports);
 
     // These are at most one step old.
     control::paths_status report() const;
@@ -78,6 +85,7 @@ class path_service {
     std::vector<control::node_path_status> with_losses(const path_input& input,
                                                        const link_monitor::answer& answer);
     void tell(const path_input& input, const peer_states& peers, const own_states& own);
+    void find_episodes(const path_input& input, const peer_states& peers, const own_states& own);
     void name_partners(const link_monitor::answer& answer);
     // Those problems that degrade the cluster.
     std::vector<std::string> failures(const own_states& own) const;
@@ -85,6 +93,7 @@ class path_service {
                                       const network_findings& findings) const;
 
     sensor& sensor_;
+    episode_service& episodes_;
     spdlog::logger& log_;
     boost::asio::io_context loop_;
     link_monitor corosync_;
@@ -104,6 +113,8 @@ class path_service {
     path_decision decision_;
     path_report words_;
     loss_report faults_;
+    episode_finder finder_;
+    episode_journal journal_;
     std::vector<std::uint32_t> members_;  // the last that this Corosync has named
     unsigned steps_ = 0;
     unsigned losses_ = 0;
@@ -114,7 +125,9 @@ class path_service {
     nanoseconds renew_at_{0};
     std::string record_error_;
 
-    mutable std::mutex mutex_;  // guards the next four
+    mutable std::mutex mutex_;  // guards the next six
+    std::set<net::ip_address> carried_;
+    std::vector<control::relayed_port_status> relayed_;
     std::string uncarried_;
     std::set<std::uint32_t> shut_out_;
     std::set<std::uint32_t> partners_;

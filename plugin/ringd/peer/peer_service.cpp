@@ -268,6 +268,13 @@ void peer_service::tick() {
     }
     follow_routes();
     choice_.take_uncarried(why_uncarried());
+    std::set<net::ip_address> carried;
+    for (const auto& [address, state] : paths_) {
+        if (state.is_on_ring) {
+            carried.insert(address);
+        }
+    }
+    choice_.take_carried(std::move(carried));
 }
 
 // The engine's statistics are costly, and matter only if a network is in doubt, or for host_watch.

@@ -17,6 +17,7 @@
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/control_server.hpp"
 #include "plugin/ringd/control_protocol.hpp"
+#include "plugin/ringd/episode/episode_service.hpp"
 
 namespace diskhb::ringd::control_protocol_tests {
 namespace {
@@ -43,7 +44,8 @@ TEST(control_request, of_any_other_kind_is_invalid_with_a_reason) {
           "{\"verb\":\"ping\",\"node\":\"n2\"}", "{\"verb\":\"ping\",\"node\":-1}",
           "{\"verb\":\"ping\",\"node\":1.5}", "{\"verb\":\"ping\",\"node\":1,\"ring\":7}",
           "{\"verb\":\"ping\",\"node\":1,\"timeout_ms\":0}",
-          "{\"verb\":\"ping\",\"node\":1,\"timeout_ms\":10001}", "{\"verb\":\"status\"", "\xff"}) {
+          "{\"verb\":\"ping\",\"node\":1,\"timeout_ms\":10001}",
+          "{\"verb\":\"episodes\",\"after\":1}", "{\"verb\":\"status\"", "\xff"}) {
         const auto request = control::parse_request(line);
         EXPECT_EQ(request.verb, control::request_verb::invalid) << line;
         EXPECT_FALSE(request.error.empty()) << line;
@@ -169,6 +171,45 @@ TEST_F(control_server_test, answers_several_lines_of_one_connection_in_order) {
     EXPECT_EQ(hear(client), "[two]");
     EXPECT_EQ(hear(client), "[three]");
     close(client);
+}
+
+TEST_F(control_server_test, lets_a_bounded_number_of_clients_wait_for_episodes) {
+    episode_service episodes(loop_);
+    server_ = std::make_unique<daemon::control_server>(
+        loop_, "diskhbd", path_, [&](const std::string& line, const auto& answer) {
+            episodes.answer(control::parse_request(line).after, answer);
+        });
+    thread_ = std::thread([this] { loop_.run(); });
+    const int asker = connect_client();
+    const auto generation = [&] {
+        say(asker, "{\"verb\":\"episodes\"}\n");
+        return json::parse(hear(asker))["generation"];
+    };
+    const std::string wait = json{{"verb", "episodes"}, {"after", generation()}}.dump() + "\n";
+    const auto add_waiter = [&] {
+        const int client = connect_client();
+        say(client, wait);
+        // Each round of the loop takes the server one step further with the new client.
+        generation(), generation(), generation();
+        return client;
+    };
+    for (std::size_t count = 0; count < 2 * daemon::control_server::connections_max; ++count) {
+        close(add_waiter());
+    }
+    std::vector<int> waiters(episode_service::waiters_most);
+    std::ranges::generate(waiters, add_waiter);
+    shutdown(waiters.front(), SHUT_WR);
+    say(asker, wait);
+    EXPECT_THAT(hear(asker), HasSubstr("16 clients wait for episodes already"));
+
+    const sighting seen{{.kind = episode_kind::links_down, .since = read_clocks().steady}};
+    episodes.step({&seen, 1}, {}, read_clocks());
+    for (const int client : waiters) {
+        EXPECT_THAT(hear(client), HasSubstr("links_down"));
+        close(client);
+    }
+    close(asker);
+    end();
 }
 
 TEST_F(control_server_test, closes_a_connection_whose_line_never_ends) {

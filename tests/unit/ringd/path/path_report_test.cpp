@@ -139,6 +139,29 @@ TEST_F(path_report_test, names_each_cause_and_the_node_that_found_it) {
     EXPECT_EQ(shown().cause, "time_limit");
 }
 
+TEST_F(path_report_test, leaves_a_close_for_lack_of_evidence_to_the_episodes) {
+    choice.stands_back = stand_back::time_limit;
+    choice.is_in_effect = choice.is_shut = true;
+    choice.cause = {closing_reason::unserved, 2};
+    facts.closing = closing_text(choice, {{2, "n2"}});
+    EXPECT_EQ(event(), "");
+    EXPECT_EQ(shown().detail, "clients could not reach n2");
+    choice = {};
+    facts.closing.clear();
+    EXPECT_EQ(event(), "");
+    EXPECT_EQ(shown().changes, 2U);
+}
+
+TEST(evidence_text, says_that_services_avoid_a_node_only_where_a_manager_acts) {
+    path_decision decision;
+    decision.blamed = {
+        .node_id = 1, .cause = shortfall::no_carrier, .roles = {{1, rules::node_role::cut_off}}};
+    EXPECT_EQ(evidence_text(decision, rules::manager_state::none, {{1, "n1"}}),
+              "n1 has no carrier");
+    EXPECT_EQ(evidence_text(decision, rules::manager_state::pacemaker_busy, {{1, "n1"}}),
+              "n1 has no carrier; services avoid n1 until its network is steady");
+}
+
 TEST_F(path_report_test, forgets_a_node_that_was_removed) {
     event();
     report.keep_only({{}, {{2, {}}}});
