@@ -36,7 +36,7 @@ if(with_libfuzzer)
     target_link_libraries(fuzz_main PRIVATE fuzz_flags)
 else()
     add_executable(fuzz seeded_main.cpp)
-    target_link_libraries(fuzz PRIVATE fuzz_flags diskhb_test_support diskhb_ringd diskhb_quorumd diskhb_cli)
+    target_link_libraries(fuzz PRIVATE fuzz_flags diskhb_test_support diskhb_ringd diskhb_quorumd diskhb_cli diskhb_replaying)
     use_headers(diskhb_test_headers fuzz)
     target_compile_options(fuzz PRIVATE -Og -Wno-restrict -Wno-missing-field-initializers)
     target_link_libraries(fuzz PRIVATE GTest::gmock) # for the options of those headers
@@ -110,6 +110,11 @@ add_fuzz_targets(json_parsers EDITS 30000 DICTIONARY json.dict
     SOURCES json_fuzz.cpp
     PARSERS diskhb/control/control_request.cpp plugin/daemon/control_reply.cpp plugin/host/daemon_status.cpp
         plugin/quorumd/quorum_status.cpp plugin/ringd/copy/copy_message.cpp plugin/ringd/route/route_message.cpp)
+
+add_fuzz_targets(replay_parsers EDITS 30000
+    TARGETS saved_decisions
+    SOURCES decision_fuzz.cpp
+    PARSERS plugin/ringd/replay/step_tape.cpp tests/sim/replay/decision_file.cpp)
 
 add_fuzz_targets(conf_parsers EDITS 10000 DICTIONARY corosync.dict
     TARGETS corosync_conf conf_edit
