@@ -10,11 +10,13 @@ namespace {
 
 constexpr std::int64_t effect_ms = 15'000;    // by which an effect may miss its cause
 constexpr std::int64_t relapse_ms = 300'000;  // as diskhbd continues an episode
+constexpr std::int64_t boot_ms = 900'000;
 // Corosync misses a fenced node only after `token` + `consensus`.
 constexpr std::int64_t missed_within_ms = 120'000;
 
 void extend(outage& to, const fact& by) {
-    const bool is_known = !by.has_ended(control::episode_end::unknown);
+    // A fenced node is away for some time, so a fencing is no end.
+    const bool is_known = !by.has_ended(control::episode_end::unknown) && !by.is_fenced();
     if (to.facts.empty() || by.until_ms > to.until_ms) {
         to.until_ms = by.until_ms;
         to.is_end_known = is_known;
@@ -31,16 +33,24 @@ class outage_scope {
         if (next.kind == kind::node_lost) {
             return includes_loss(next);
         }
+        // The record of a node that is reset breaks off, and goes on after its boot.
+        const bool goes_on = has(broken_off_, next.node) && next.began_ms <= until_ms_ + boot_ms;
         if (role_of(next.kind) == role::fault) {
-            return next.began_ms <= until_ms_ || (next.began_ms <= until_ms_ + relapse_ms &&
-                                                  faults_.contains({next.kind, next.node}));
+            return next.began_ms <= until_ms_ ||
+                   ((goes_on || next.began_ms <= until_ms_ + relapse_ms) &&
+                    faults_.contains({next.kind, next.node}));
         }
         // What Pacemaker fences after the end has a cause of its own.
         const bool is_foreign = next.kind == kind::fencing && next.reason != reason::deadline;
-        return next.began_ms <= until_ms_ + (is_foreign ? 0 : effect_ms);
+        return goes_on || next.began_ms <= until_ms_ + (is_foreign ? 0 : effect_ms);
     }
 
     void add(const fact& next) {
+        if (next.until_ms >= until_ms_ && next.has_ended(control::episode_end::unknown)) {
+            add_nodes(broken_off_, next.involved());
+        } else if (next.until_ms > until_ms_ && next.kind != kind::fencing) {
+            broken_off_.clear();
+        }
         until_ms_ = std::max(until_ms_, next.until_ms);
         if (next.kind == kind::node_lost) {
             lost_until_ms_[next.node] = next.until_ms;
@@ -69,6 +79,7 @@ class outage_scope {
 
     std::int64_t until_ms_ = 0;
     std::int64_t broken_until_ms_ = 0;
+    node_list broken_off_;  // the last that is known of them has no end
     std::set<std::pair<kind, std::uint32_t>> faults_;
     std::map<std::uint32_t, std::int64_t> lost_until_ms_;
     std::map<std::uint32_t, std::int64_t> missed_by_ms_;  // fenced, and still a member
@@ -180,6 +191,13 @@ std::vector<outage> outages_of(std::vector<fact> facts) {
     for (auto& each : all) {
         std::ranges::stable_sort(each.facts, {}, &fact::began_ms);
         each.began_ms = each.facts.front().began_ms;
+        // Corosync needs some seconds to return to a network that works again.
+        const auto repaired_ms = each.until_ms;
+        for (const auto& effect : each.facts) {
+            if (!effect.is_in_force() && effect.until_ms <= repaired_ms + effect_ms) {
+                each.until_ms = std::max(each.until_ms, effect.until_ms);
+            }
+        }
     }
     return all;
 }

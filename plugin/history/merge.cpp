@@ -25,6 +25,7 @@ constexpr std::int64_t wrong_clock_ms = 5000;
 constexpr std::int64_t future_ms = 60'000;
 constexpr std::int64_t same_episode_ms = 1500;  // nodes notice a change one after the other
 constexpr std::int64_t same_fencing_ms = 2000;  // Pacemaker counts whole seconds
+constexpr std::int64_t result_within_ms = 120'000;
 constexpr std::uint32_t times_max = 1'000'000;
 constexpr std::size_t others_max = 128;
 constexpr std::size_t told_text_bytes_max = 300;
@@ -224,8 +225,13 @@ std::vector<fact_list> runs_of(fact_list told) {
             tellers.clear();
             until_ms = 0;
         }
-        until_ms = std::max(until_ms, each.until_ms);
-        tellers.insert(each.tellers.front());
+        // A node that has seen the request for its own fencing learns the result after its boot.
+        const bool awaits_result =
+            each.kind == kind::fencing && each.has_ended(episode_end::unknown);
+        until_ms = std::max(until_ms, each.until_ms + (awaits_result ? result_within_ms : 0));
+        if (!awaits_result) {
+            tellers.insert(each.tellers.front());
+        }
         runs.back().push_back(std::move(each));
     }
     return runs;

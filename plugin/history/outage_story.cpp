@@ -133,7 +133,8 @@ class story_writer {
         if (outlasted_ != nullptr) {
             return "the ring carried the cluster, which would have split without it";
         }
-        if (has_any(kind::ring_closed) || has_any(kind::node_lost) || !has_any(role::carrier)) {
+        if (has_any(kind::ring_closed) || has_any(kind::ring_stands_back) ||
+            !has_any(role::carrier)) {
             return {};
         }
         return has_any(kind::on_ring) || has_any(kind::peers_on_ring)
@@ -170,14 +171,15 @@ class story_writer {
         const auto nodes = list_text(lost.nodes, names_);
 
         if (lost.is_death() && is_effect(lost, topics_)) {
-            return nodes + " dropped out of the cluster, after the fencing had begun";
+            return nodes +
+                   " fell silent because of its fencing, and then dropped out of the cluster";
         }
         if (lost.is_death()) {
             return fault_text(lost, names_, tense::past) +
-                   (lost.reason == reason::fell_silent
-                        ? " at once, and dropped out of the cluster: a crash, a loss of power, or "
-                          "a loss of both connections"
-                        : ", while the host kept running");
+                   (lost.reason == reason::fell_silent ? " at once, and then dropped out of the "
+                                                         "cluster: a crash, a loss of power, or "
+                                                         "a loss of both connections"
+                                                       : ", while the host kept running");
         }
         if (lost.reason != reason::kept_out) {
             return fmt::format("{} dropped out of the cluster, as seen from {}", nodes,
@@ -245,7 +247,10 @@ class story_writer {
                     "for lost or late ones",
                     between);
             case kind::peers_on_ring:
-                return fmt::format("the ring took over the other traffic{} {}", on, between);
+                return fmt::format(
+                    "the ring took over the traffic of other programs{} {} (such as DLM, DRBD or "
+                    "ssh)",
+                    on, between);
             case kind::relay:
                 return fmt::format(
                     "{}{} through the shared volume, {}", deed_text(what), on,
@@ -356,8 +361,9 @@ class story_writer {
         }
         if (!outage_.is_in_force) {
             steps.push_back({std::max(outage_.until_ms, steps.back().time_ms),
-                             outage_.is_end_known
-                                 ? "the outage was over"
+                             outage_.is_end_known ? "the outage was over"
+                             : has_any(kind::fencing)
+                                 ? "nothing later is on record"
                                  : "the record ends here, because diskhbd stopped or lost sight of "
                                    "the node; the outage may have lasted longer"});
         }

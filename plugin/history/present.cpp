@@ -37,18 +37,21 @@ class present_writer {
             if (each.kind == kind::fencing && is_still_away(each, told, unheard)) {
                 fencings_[each.node] = each;
             }
-            if (each.kind == kind::node_lost ? each.is_in_force() : is_fenced(each.node)) {
+            if (each.kind == kind::node_lost ? each.is_in_force() : fencings_.contains(each.node)) {
                 add_nodes(away, {each.node});
             }
         }
-        if (!away.empty()) {
-            for (const auto& each : first_faults(topics_of(told.facts))) {
-                const auto is_away = [&](std::uint32_t node_id) { return has(away, node_id); };
-                if (each.kind != kind::node_lost && (std::ranges::any_of(each.nodes, is_away) ||
-                                                     std::ranges::any_of(each.others, is_away))) {
-                    causes_.push_back(each);
-                }
+        const auto is_away = [&](std::uint32_t node_id) { return has(away, node_id); };
+        for (const auto& each : first_faults(topics_of(told.facts))) {
+            // A node may be switched off before its fencing is known.
+            const bool is_out_of_sight =
+                told.is_in_force && each.has_ended(control::episode_end::unknown);
+            if (each.kind != kind::node_lost &&
+                (is_out_of_sight || std::ranges::any_of(each.nodes, is_away) ||
+                 std::ranges::any_of(each.others, is_away))) {
+                causes_.push_back(each);
             }
+            is_repaired_ = is_network_fault(each) && each.has_ended(control::episode_end::over);
         }
     }
 
@@ -66,6 +69,12 @@ class present_writer {
         }
         if (clauses_.size() == fault_clauses && story_.is_of_network && !has_any(kind::node_lost)) {
             clauses_.push_back(carrying_text() + "; repair the network");
+        }
+        if (const auto carried = std::ranges::find(topics_, kind::on_ring, &topic::kind);
+            clauses_.empty() && carried != topics_.end()) {
+            add(*carried, fmt::format("{}the ring carries Corosync's traffic {}",
+                                      is_repaired_ ? "the network works again, but for now " : "",
+                                      between_text(*carried, names_)));
         }
         if (clauses_.size() > clauses_max) {
             clauses_.resize(clauses_max);
@@ -265,7 +274,9 @@ class present_writer {
     }
 
     std::string carrying_text() const {
-        if (has_any(kind::on_ring)) {
+        // On a faulty network, knet loses and finds its links again and again.
+        const bool is_down = has_any(kind::nic_failed) || has_any(kind::network_split);
+        if (has_any(kind::on_ring) && (is_down || !has_any(kind::duplicates))) {
             return "the ring carries the cluster";
         }
         if (has_any(kind::duplicates)) {
@@ -282,6 +293,7 @@ class present_writer {
     std::vector<topic> causes_;               // for which a node is away
     std::map<std::uint32_t, fact> fencings_;  // the latest of each node that still matters
     node_list subjects_;                      // of the faults that the line names
+    bool is_repaired_ = false;                // the network, in the latest outage
     std::vector<std::string> clauses_;
     present_story story_;
 };

@@ -255,7 +255,8 @@ TEST_F(story_test, follows_a_standby_to_its_fencing) {
     EXPECT_EQ(line(900, {2}), "n1 had no carrier on eth0; diskhb had n1 fenced at " + clock_at(18) +
                                   ", because db did not stop within 10 s (stop_deadline_s)");
     EXPECT_EQ(only_outage().summary,
-              "n1 had no carrier on eth0; diskhb put n1 into standby; diskhb had n1 fenced");
+              "n1 had no carrier on eth0; the ring carried the cluster's traffic; diskhb put n1 "
+              "into standby; diskhb had n1 fenced");
 }
 
 TEST_F(story_test, knows_that_a_fenced_node_is_away_before_corosync_does) {
@@ -263,6 +264,35 @@ TEST_F(story_test, knows_that_a_fenced_node_is_away_before_corosync_does) {
     EXPECT_THAT(line(20, {2}), StartsWith("n1 had no carrier on eth0; diskhb had n1 fenced at"));
     EXPECT_EQ(line(20), "");
     EXPECT_EQ(line(900, {2}), "");
+}
+
+TEST_F(story_test, names_the_fault_of_a_node_that_is_off_before_its_fencing_has_a_result) {
+    play_deadline(1000);
+    EXPECT_THAT(line(17.8, {2}),
+                StartsWith("n1 had no carrier on eth0; it is in standby; n1 is being fenced"));
+}
+
+TEST_F(story_test, joins_what_a_node_has_recorded_before_and_after_its_reset) {
+    unplug(1, 0, 18).end = episode_end::unknown;
+    tell(1, kind::fencing, reason::deadline, 1, 17, 18, {2}).end = episode_end::unknown;
+    tell(1, kind::fencing, reason::unknown, 1, 25, 26, {2});
+    EXPECT_THAT(steps(), ElementsAre("n1 had no carrier on eth0",
+                                     StartsWith("diskhb asked to have n1 fenced"), "n2 fenced n1",
+                                     "nothing later is on record"));
+    tell(1, kind::ring_closed, reason::unserved, 1, 400, 440, {2});
+    EXPECT_THAT(only_outage().fenced, ElementsAre("n1"));
+    EXPECT_EQ(steps().back(), "the outage was over");
+    tell(1, kind::fencing, reason::not_ours, 2, 450, 451, {1});
+    EXPECT_EQ(history().outages.size(), 2U);
+}
+
+TEST_F(story_test, lasts_until_corosync_is_back_on_the_network) {
+    unplug(1, 0, 25);
+    tell(1, kind::on_ring, reason::unknown, 1, 1, 28, {2});
+    EXPECT_EQ(line(26),
+              "the network works again, but for now the ring carries Corosync's traffic between n1 "
+              "and n2");
+    EXPECT_EQ(only_outage().ended_ms.value_or(0), ms(28));
 }
 
 TEST_F(story_test, takes_a_fencing_after_the_repair_for_no_death) {
