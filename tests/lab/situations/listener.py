@@ -13,6 +13,8 @@ from situation import THEN_AFTER_S
 
 # Each question costs the nodes processor time. So they are asked once the evidence is in, and before the end.
 EARLY_S, BEFORE_END_S = 2.5, 5
+# A diskhbd that has just started has yet to ask its network.
+STARTS_S = 5
 
 
 def _moments_s(situation):
@@ -62,7 +64,10 @@ class Listener:
     def _ask(self, node, victims_holder):
         began_s, holder = time.time() - self.began_at, node.holder
         with contextlib.suppress(LabError, OSError):  # the node may be fenced meanwhile
-            line = self.lab.status(node) if node.name in self.lab.running else None
-            if line is not None and node.name in self.lab.running and node.holder is holder:
+            has_booted = self.victim.holder is not victims_holder
+            if node.name not in self.lab.running or has_booted and node is self.victim and (node.daemon_status() or {}).get("uptime_s", 0) < STARTS_S:
+                return
+            line = self.lab.status(node)
+            if node.name in self.lab.running and node.holder is holder:
                 self.first_lines.append({"node": node.name, "began_s": round(began_s, 1), "ended_s": round(time.time() - self.began_at, 1),
                                          "has_victim_booted": self.victim.holder is not victims_holder, "line": line})

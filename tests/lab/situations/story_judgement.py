@@ -59,7 +59,8 @@ def _first_lines(situation, story):
     for each in said:
         line, is_shared = each["line"], situation.fault not in (*OF_A_NODE, "death")
         names_node = _has(_victim(situation), line) or is_shared and re.search(r"\b(all|both|every|no) nodes?\b", line, re.IGNORECASE)
-        names_network = not _is_of_network(situation) or any(_has(name, line) for name in story.interfaces)
+        looks_dead = situation.fault == "cable-and-lun" and each["node"] != _victim(situation)
+        names_network = not _is_of_network(situation) or looks_dead or any(_has(name, line) for name in story.interfaces)
         if not names_node or not names_network or line.startswith("protected"):
             yield f"after {each['began_s']} s, the status of {each['node']} says '{line}'"
 
