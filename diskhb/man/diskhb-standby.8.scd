@@ -73,6 +73,11 @@ that has failed here since the outage began. That includes starts that begin wit
 A resource that runs nowhere is freed at once, first on the node that had it, and every 2 s during those 10 s. Where that suffices, only its fail count goes then, which needs no probe. One that runs elsewhere may move back, so it is cleaned up only
 once, at the end. Without STONITH, failed stops are cleaned up too. Failures from before the outage stay, and so do the fail counts of other operations.
 
+# SIGNALS
+
+SIGHUP, which *systemctl reload diskhb-standby* sends, makes the unit read *log_level* of diskhb.toml(5) again. At the level _debug_, it logs for each node
+why that must become empty, is in standby, has a deadline and is fenced, or why not, whenever one of these reasons changes.
+
 # EXIT STATUS
 
 0 if an upgrade has replaced the program, 1 after an error, 2 for a wrong command line, and 9 if it does not run as root.

@@ -7,6 +7,8 @@
 
 #include "base/content_of.hpp"
 #include "diskhb/error.hpp"
+#include "plugin/config/cluster_config.hpp"
+#include "plugin/daemon/log_level.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/host/file.hpp"
 #include "plugin/host/network_record.hpp"
@@ -33,6 +35,20 @@ constexpr const char* usage =
     "  -h,--help                   Print this help message and exit\n"
     "  --version                   Display program version information and exit\n";
 
+// SIGHUP is blocked, so that it interrupts no call of Pacemaker's libraries.
+sigset_t reload_signal() {
+    sigset_t signals;
+    (void)sigemptyset(&signals);
+    (void)sigaddset(&signals, SIGHUP);
+    return signals;
+}
+
+bool take_reload_signal() {
+    const sigset_t signals = reload_signal();
+    const timespec at_once{};
+    return sigtimedwait(&signals, nullptr, &at_once) == SIGHUP;
+}
+
 class standby_unit {
   public:
     standby_unit(spdlog::logger& log, const unit_memory& former)
@@ -48,6 +64,9 @@ class standby_unit {
         const auto work = boost::asio::make_work_guard(loop_);
         for (moment check_at{0};; cib_connection::wait(pause())) {
             loop_.poll();
+            if (take_reload_signal()) {
+                daemon::read_log_level(log_, daemon::config_path_default);
+            }
             step();
             if (this_moment() >= check_at) {
                 check_at = this_moment() + 5s;
@@ -201,7 +220,10 @@ int main(int argc, char** argv) try {
                           "this program needs root: run systemctl start diskhb-standby");
     }
     (void)std::signal(SIGPIPE, SIG_IGN);
+    const sigset_t reload = pacemaker::reload_signal();
+    (void)pthread_sigmask(SIG_BLOCK, &reload, nullptr);
     const auto log = daemon::make_logger("diskhb-standby");
+    daemon::read_log_level(*log, daemon::config_path_default);
     pacemaker::standby_unit unit(*log, pacemaker::memory_in(content_of(daemon::standby_memory_path),
                                                             pacemaker::this_moment()));
     daemon::notify_ready("waiting for a resource ocf:diskhb:ring");

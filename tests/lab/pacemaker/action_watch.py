@@ -38,7 +38,8 @@ class ActionWatch:
         self.node.run(["sh", "-ec", f"JOURNAL_STREAM=$(stat -c %d:%i {standby_unit.LOG}) lab-unit restart"])
 
     def texts(self, event):
-        return [each["MESSAGE"] for each in self.messages if each["MESSAGE_ID"] == IDS[event]]
+        """With None, those without an id."""
+        return [each["MESSAGE"] for each in self.messages if each["MESSAGE_ID"] == (event and IDS[event])]
 
     def errors(self):
         return [each["MESSAGE"] for each in self.messages if int(each["PRIORITY"]) <= 3]

@@ -165,7 +165,15 @@ def told(lab, report):
     watches = {node.name: ActionWatch(node) for node in lab.nodes}
     for node in lab.nodes:
         node.run(["touch", "/run/slow"])
-    home, other, _ = cut_slow_node(lab, ("stop_s", 200), before_cut=lambda: [each.follow_unit() for each in watches.values()])
+
+    def follow_units():
+        for watch in watches.values():
+            watch.follow_unit()
+            wait_until(lambda watch=watch: "diskhbd answers" in watch.texts(None), 20, "the unit")
+            watch.node.run(["sh", "-c", r"""printf '[process]\nlog_level = "debug"\n' >>/etc/diskhb/diskhb.toml"""])
+            os.kill(*standby_unit.pids(lab, watch.node), signal.SIGHUP)
+
+    home, other, _ = cut_slow_node(lab, ("stop_s", 200), before_cut=follow_units)
     for watch in watches.values():
         pending = wait_until(lambda watch=watch: watch.episodes("fencing", end=None), 3 * DEADLINE_S, "the request", 0.5)[0]
         report.check((pending["node"], pending["others"], pending["reason"], pending["limit_ms"]) == (home.id, [other.id], "deadline", 1000 * DEADLINE_S)
@@ -179,6 +187,8 @@ def told(lab, report):
 
     report.step("the unit restarts before the result, and diskhbd after it")
     there = watches[other.name]
+    reasons = f"reasons for {home.name}: emptying cut_off, standby still_emptying, deadline runs, fencing overdue"
+    report.check(there.texts(None).count(reasons) == 1, "the reload has not brought the reasons of the fencing")
     before = [each["id"] for each in there.episodes("fencing")]
     os.kill(*standby_unit.pids(lab, other), signal.SIGKILL)
     for node in lab.nodes:
