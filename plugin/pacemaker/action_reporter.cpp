@@ -60,7 +60,7 @@ action_reporter::action_reporter(boost::asio::io_context& loop, spdlog::logger& 
       keeper_(keeper),
       reader_(loop, log),
       episodes_(former_actions(), unix_now_ms()),
-      sender_(loop, std::to_string(episodes_.memory().since_ms)) {}
+      sender_(loop) {}
 
 void action_reporter::step(const diskhbd_link* diskhbd) {
     const bool has_standby = !view_.latest().in_our_standby.empty();
@@ -106,8 +106,7 @@ void action_reporter::send(const diskhbd_link* diskhbd) {
     if (std::exchange(contact_since_, since) != since) {
         sender_.send_all_again();
     }
-    if (const auto& episodes = episodes_.memory().episodes;
-        diskhbd != nullptr || !episodes.empty()) {
+    if (const auto& episodes = episodes_.memory().episodes; !episodes.empty()) {
         sender_.step(episodes, diskhbd != nullptr ? diskhbd->socket() : control_socket_default);
     }
 }

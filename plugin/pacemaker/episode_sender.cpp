@@ -32,12 +32,11 @@ void episode_sender::step(const std::vector<control::episode>& episodes,
     std::erase_if(sent_, [&](const control::episode& each) {
         return (repeats && each.is_in_force()) || std::ranges::count(episodes, each) == 0;
     });
-    if (is_introduced_ && sent_.size() == episodes.size()) {
+    if (sent_.size() == episodes.size()) {
         return;
     }
     // The newest go first, and what does not fit goes with the next request.
-    control::json request{
-        {"verb", "services"}, {"teller", teller_}, {"episodes", control::json::array()}};
+    control::json request{{"verb", "services"}, {"episodes", control::json::array()}};
     std::string line = request.dump();
     for (auto each = episodes.rbegin(); each != episodes.rend(); ++each) {
         if (std::ranges::count(sent_, *each) != 0) {
@@ -61,7 +60,6 @@ void episode_sender::step(const std::vector<control::episode>& episodes,
                 head.ok ? moment(0)
                         : std::clamp<moment>(2 * retry_pause_, retry_pause_least, retry_pause_most);
             retry_at_ = this_moment() + retry_pause_;
-            is_introduced_ |= head.ok;
             if (!head.ok) {
                 sent_.clear();
             }

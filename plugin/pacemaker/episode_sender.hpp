@@ -9,9 +9,7 @@ namespace diskhb::pacemaker {
 
 class episode_sender {
   public:
-    // diskhbd ends the episodes of another `teller` when it gets our first request.
-    episode_sender(boost::asio::io_context& loop, std::string teller)
-        : loop_(loop), teller_(std::move(teller)) {}
+    explicit episode_sender(boost::asio::io_context& loop) : loop_(loop) {}
 
     // Sends what has changed, and repeats what is in force: diskhbd ends that when we fall silent.
     void step(const std::vector<control::episode>& episodes, const std::string& socket);
@@ -21,13 +19,11 @@ class episode_sender {
 
   private:
     boost::asio::io_context& loop_;
-    std::string teller_;
     std::vector<control::episode> sent_;
     moment repeat_at_{0};
     moment retry_at_{0};
     moment retry_pause_{0};
     bool is_sending_ = false;
-    bool is_introduced_ = false;
 };
 
 }  // namespace diskhb::pacemaker
