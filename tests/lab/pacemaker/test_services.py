@@ -216,7 +216,7 @@ def disturb(lab, report, home):
         expect(lab, report, 0, "equal evidence")
         return
     lab.lose(home.name, 5)
-    wait_status(home, r"loses \d+ % of Corosync", 60)
+    wait_status(home, r"loses packets between [^;]*\(\d+ %\)", 60)
     time.sleep(WAIT_S)
     lab.stop_dropping()
     lab.hub_run(["tc", "qdisc", "add", "dev", f"port{home.id}", "root", "tbf", "rate", "20mbit", "burst", "32kb", "latency", "80ms"])
