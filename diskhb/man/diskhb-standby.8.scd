@@ -58,7 +58,7 @@ A standby that you have set has no deadline, and neither has the stop of a resou
 
 The request obeys the cluster properties _stonith-enabled_, _stonith-action_, _stonith-timeout_ and _stonith-max-attempts_, or
 their _fencing-_ names since Pacemaker 3.0.2. Each node counts its own attempts. The request skips _pcmk\_delay\_base_,
-_pcmk\_delay\_max_ and _priority-fencing-delay_, because the other node does not fence back. Pacemaker's history shows it with the client _stonith\_admin.diskhb_.
+_pcmk\_delay\_max_ and _priority-fencing-delay_, because the other node does not fence back. Pacemaker's history shows it with _.diskhb._ in the name of the client.
 
 Pacemaker can learn of the fencing 0.2 s after it has lost the node, and would fence the node again meanwhile. So the unit first adds
 _transition-delay_=400ms to the cluster properties, in a set of its own with the id _diskhb-fencing_. It removes that set when the

@@ -13,6 +13,7 @@
 #include "plugin/control/pacemaker_status.hpp"
 #include "plugin/host/daemon_status.hpp"
 #include "plugin/host/programs.hpp"
+#include "plugin/rules/action_episodes.hpp"
 #include "plugin/text/reply_text.hpp"
 #include "plugin/text/text.hpp"
 
@@ -67,8 +68,8 @@ std::string fencing_text(const control::fencing_status& fencing) {
                                     : fmt::format("{:%Y-%m-%d %H:%M:%S}", local),
                             each.action, each.target, each.by.empty() ? "" : " by " + each.by,
                             state_text(each.state, each.state == "completed", 0),
-                            each.reason.empty() ? "" : " (" + each.reason + ")", each.client,
-                            each.origin);
+                            each.reason.empty() ? "" : " (" + each.reason + ")",
+                            rules::is_ours(each) ? "diskhb" : each.client, each.origin);
     }
     return text;
 }

@@ -37,10 +37,6 @@ std::uint32_t victim_of(const pacemaker_facts& facts, const fencing_event& event
     return event.action == "on" ? 0 : id_of(facts, event.target);
 }
 
-bool is_ours(const fencing_event& event) {
-    return (event.client + ".").starts_with(fmt::format("stonith_admin.{}.", fencing_tag));
-}
-
 bool has_succeeded(const fencing_event& event) { return event.state == "completed"; }
 
 std::int64_t completed_ms(const fencing_event& event) {
@@ -120,6 +116,11 @@ bool is_outdated(const episode& each, std::int64_t now_ms) {
 }
 
 }  // namespace
+
+// The client is NAME.TAG.PID. stonith_admin 2.1.5 does not know its name yet, and writes "(null)".
+bool is_ours(const fencing_event& event) {
+    return (event.client + ".").find(fmt::format(".{}.", fencing_tag)) != std::string::npos;
+}
 
 action_episodes::action_episodes(action_memory former, std::int64_t now_ms)
     : memory_(std::move(former)) {

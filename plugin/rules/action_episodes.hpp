@@ -14,6 +14,8 @@ namespace diskhb::rules {
 
 // stonith_admin appends it to its name, which Pacemaker's history shows as the client.
 inline constexpr const char* fencing_tag = "diskhb";
+// Whether diskhb has asked for it.
+bool is_ours(const control::fencing_event& event);
 
 // What a node still has to stop.
 struct remaining_work {

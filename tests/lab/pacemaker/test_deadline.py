@@ -196,11 +196,12 @@ def told(lab, report):
     expect_failover(lab, report, home, other)
     other.run(["systemctl", "stop", "diskhbd"])
     lab.start_diskhbd(other)
+    wait_until(lambda: other.daemon_status().get("rings"), 20, "diskhbd")
     wait_until(lambda: there.episodes("fencing", end="over") and there.episodes("standby", end="superseded"), 30, "both to end", 0.5)
     report.check([each["id"] for each in there.episodes("fencing")] == before, f"the fencings are {there.episodes('fencing')}")
     counts = [len(there.texts(event)) for event in ("standby_begins", "fencing_requested", "node_fenced", "standby_ends", "fencing_failed")]
     report.check(counts == [1, 1, 1, 1, 0] and not there.errors(), f"the journal has {there.messages}")
-    report.check("requested by stonith_admin.diskhb" in other.run(["diskhb", "status", "--cluster"], check=False).stdout, "Pacemaker does not name diskhb")
+    report.check("requested by diskhb on" in other.run(["diskhb", "status", "--cluster"], check=False).stdout, "Pacemaker does not name diskhb")
     lab.heal()
     expect_fenced_node_to_learn(lab, report, home, watches, "deadline")
 

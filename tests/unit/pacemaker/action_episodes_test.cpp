@@ -15,7 +15,7 @@ using control::fencing_event;
 using enum action_event;
 using events = std::vector<action_event>;
 
-constexpr const char* our_client = "stonith_admin.diskhb.77";
+constexpr const char* our_client = "(null).diskhb.77";
 constexpr const char* controller = "pacemaker-controld.9";
 
 // Node 2 runs it, and has read an empty history a minute ago.
@@ -145,6 +145,7 @@ TEST_F(action_story, tells_a_quick_fencing_of_another_client_once) {
 }
 
 TEST_F(action_story, does_not_guess_who_has_asked_without_the_tag) {
+    EXPECT_TRUE(is_ours(done("stonith_admin.diskhb.5")));
     read({done("stonith_admin.diskhbx.5")});
     EXPECT_EQ(last().reason, episode_reason::not_ours);
     now_ms += 60'000;
