@@ -98,8 +98,8 @@ bool is_sent_away(const xml_node& cib, const std::string& resource, const std::s
 
 // crm_mon shows no node for a resource that is stopping, and a failed stop as unmanaged. STONITH
 // would bring no client its service back for fence devices, our agents and unmanaged resources.
-std::vector<std::string> services_on(const xml_node& state, const xml_node& cib,
-                                     std::uint32_t node_id) {
+std::set<std::string> services_on(const xml_node& state, const xml_node& cib,
+                                  std::uint32_t node_id) {
     std::set<std::string> found;
     for (const xml_node& each : cib.all(fmt::format(
              "/cib/status/node_state[@id='{}']/{}[(@op-status='-1' and @operation!='monitor') or "
@@ -113,7 +113,22 @@ std::vector<std::string> services_on(const xml_node& state, const xml_node& cib,
              node_id))) {
         found.insert(each["id"]);
     }
-    return {found.begin(), found.end()};
+    return found;
+}
+
+// crm_mon runs after the query of the CIB, so neither shows a stop that has begun in between.
+std::vector<std::string> with_latest_stops(std::set<std::string> services, const xml_node& state,
+                                           const xml_node& cib, std::uint32_t node_id) {
+    const auto nowhere = state.values("resources//resource[not(node)][@managed='true']/@id");
+    for (const auto& id : cib.values(fmt::format(
+             "/cib/status/node_state[@id='{}']/{}[contains(@id,'_last_0')][@operation!='stop']"
+             "[@rc-code='0']/../@id",
+             node_id, history_path))) {
+        if (std::ranges::count(nowhere, id) != 0) {
+            services.insert(id);
+        }
+    }
+    return {services.begin(), services.end()};
 }
 
 }  // namespace
@@ -135,8 +150,9 @@ std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const x
         const auto is = [&](const char* name) { return node[name] == "true"; };
         const auto id = count_in(node["id"]);
         found.names[id] = node["name"];
+        const auto services = services_on(state, cib, id);
         if (is("online")) {
-            found.services[id] = services_on(state, cib, id);
+            found.services[id] = with_latest_stops(services, state, cib, id);
         }
         const bool is_moving = std::ranges::any_of(
             cib.values(fmt::format("/cib/status/node_state[@id='{}']/{}/../@id", id, stops)),
@@ -148,7 +164,7 @@ std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const x
              .is_standby = (is("standby") && !is("pending")) || transient.contains(id),
              .has_our_standby = ours.contains(id),
              .is_in_maintenance = is_frozen || is("maintenance"),
-             .runs_services = is("online") && !found.services.at(id).empty(),
+             .runs_services = is("online") && !services.empty(),
              .is_joining = is("pending"),
              .is_stopping = is("online") && stopping.contains(id),
              .is_lost = !is("online") && is("expected_up"),

@@ -49,6 +49,19 @@ TEST(pacemaker_nodes, name_the_members_and_what_they_have_to_stop) {
     EXPECT_FALSE(nodes_of(cib).services.contains(8));
 }
 
+TEST(pacemaker_nodes, name_a_stop_that_has_begun_after_the_query) {
+    const xml_node state(R"(<r><summary/><nodes><node id="1" type="member" online="true"/></nodes>
+      <resources><resource id="db" managed="true"/></resources></r>)");
+    for (const std::string last : {"start", "stop"}) {
+        const xml_node cib(fmt::format(R"(<cib><status><node_state id="1"><lrm><lrm_resources>
+          <lrm_resource id="db"><lrm_rsc_op id="db_last_0" operation="{}" rc-code="0"/>
+          </lrm_resource></lrm_resources></lrm></node_state></status></cib>)",
+                                       last));
+        const auto found = pacemaker_nodes_in(state, cib).value_or(pacemaker_nodes());
+        EXPECT_EQ(found.services.at(1).size(), last == "start" ? 1U : 0U);
+    }
+}
+
 TEST(pacemaker_nodes, count_only_services_that_stonith_would_free) {
     const auto found = nodes_of(cib_with("")).cluster;
     ASSERT_EQ(found.nodes.size(), 3U);
