@@ -201,7 +201,8 @@ def told(lab, report):
     report.check([each["id"] for each in there.episodes("fencing")] == before, f"the fencings are {there.episodes('fencing')}")
     counts = [len(there.texts(event)) for event in ("standby_begins", "fencing_requested", "node_fenced", "standby_ends", "fencing_failed")]
     report.check(counts == [1, 1, 1, 1, 0] and not there.errors(), f"the journal has {there.messages}")
-    report.check("requested by diskhb on" in other.run(["diskhb", "status", "--cluster"], check=False).stdout, "Pacemaker does not name diskhb")
+    status = other.run(["diskhb", "status", "--cluster", "--pacemaker-helper", lab.binary("bin/pacemaker-state")], check=False).stdout
+    report.check("requested by diskhb on" in status, f"the status does not name diskhb: {status}")
     lab.heal()
     expect_fenced_node_to_learn(lab, report, home, watches, "deadline")
 
