@@ -57,7 +57,7 @@ set(single_threaded
     ringd/config/running_settings_test.cpp ringd/path/nodes_on_ring_test.cpp
     config/path_config_test.cpp config/volume_roles_test.cpp
     ringd/copy/copy_message_test.cpp ringd/copy/copy_report_test.cpp
-    ringd/episode/episode_list_test.cpp ringd/kernel/wish_test.cpp
+    ringd/episode/episode_finder_test.cpp ringd/episode/episode_list_test.cpp ringd/kernel/wish_test.cpp
     ringd/link/change_log_test.cpp ringd/path/loss_proof_test.cpp ringd/path/path_report_test.cpp
     ringd/relay/proof_test.cpp
     ringd/relay/relay_test.cpp ringd/route/route_message_test.cpp ringd/route/route_policy_test.cpp

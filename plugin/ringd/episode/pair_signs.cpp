@@ -25,17 +25,23 @@ bool concerns(const sign& pair, std::uint32_t node_id) {
     return pair.node == node_id || pair.others.contains(node_id);
 }
 
-// This node comes first in its pairs.
-std::vector<node_pair> all_pairs(const scene& seen) {
-    std::vector<node_pair> pairs;
-    const auto& peers = seen.input.paths.peers;
-    for (auto one = peers.begin(); one != peers.end(); ++one) {
-        pairs.emplace_back(seen.own_id, one->node_id);
-        for (auto other = peers.begin(); other != one; ++other) {
-            pairs.emplace_back(other->node_id, one->node_id);
+// Those of this node, which comes first in them, and the others about which a view complains.
+std::vector<node_pair> pairs_to_judge(const scene& seen) {
+    std::set<node_pair> pairs;
+    for (const peer_sight& peer : seen.input.paths.peers) {
+        pairs.emplace(seen.own_id, peer.node_id);
+        if (!peer.view) {
+            continue;
+        }
+        for (const path_entry& each : peer.view->entries) {
+            const bool complains =
+                !each.has_network || each.faulty != 0 || each.stands_back != stand_back::no;
+            if (complains && each.node_id != peer.node_id && seen.peer(each.node_id) != nullptr) {
+                pairs.insert(std::minmax(peer.node_id, each.node_id));
+            }
         }
     }
-    return pairs;
+    return {pairs.begin(), pairs.end()};
 }
 
 bool have_run_for(const scene& seen, node_pair nodes, episode_time least) {
@@ -240,7 +246,7 @@ std::optional<sign> split_sign(const scene& seen, node_pair nodes, std::size_t n
     if (way != nullptr) {
         found.hold = way->found->verdict.is_proven ? seen.input.patience : witnesses_take;
     } else {
-        found.hold = 700ms;
+        found.hold = 1000ms;
     }
     return found;
 }
@@ -297,6 +303,14 @@ std::optional<sign> faulty_sign(const scene& seen, node_pair nodes, std::size_t 
     return std::nullopt;
 }
 
+// knet gives up a lossy link for seconds, although the nodes still reach each other.
+bool has_lossy_end(const scene& seen, node_pair nodes, std::size_t network) {
+    return std::ranges::any_of(seen.ways, [&](const way_sight& way) {
+        return way.network == network && way.is_lossy &&
+               (way.node_id == nodes.first || way.node_id == nodes.second);
+    });
+}
+
 void add_network_faults(const scene& seen, const std::vector<node_pair>& pairs, std::size_t network,
                         sign_filter& signs) {
     std::vector<sign> split;
@@ -304,13 +318,16 @@ void add_network_faults(const scene& seen, const std::vector<node_pair>& pairs, 
     std::vector<sign> carried;
     for (const node_pair& nodes : pairs) {
         const auto found = split_sign(seen, nodes, network);
-        if (found && !is_explained(seen, signs, nodes, network)) {
+        const auto fault = faulty_sign(seen, nodes, network);
+        const way_sight* const way = way_between(seen, nodes, network);
+        const bool is_only_faulty =
+            has_lossy_end(seen, nodes, network) || (fault && (way == nullptr || !way->is_missed));
+        if (found && !is_only_faulty && !is_explained(seen, signs, nodes, network)) {
             split.push_back(*found);
         }
-        if (const auto fault = faulty_sign(seen, nodes, network)) {
+        if (fault) {
             faulty.push_back(*fault);
         }
-        const way_sight* const way = way_between(seen, nodes, network);
         if (way != nullptr && seen.input.carried.contains(way->found->path.address)) {
             carried.push_back(pair_sign(episode_kind::peers_on_ring, nodes, 500ms));
             carried.back().is_proven = signs.was_in_force(0ms, [](const sighting& each) {
@@ -373,7 +390,7 @@ void add_joined(const scene& seen, std::vector<sign> pairs, std::optional<std::s
 }
 
 void add_pair_signs(const scene& seen, sign_filter& signs) {
-    const std::vector<node_pair> pairs = all_pairs(seen);
+    const std::vector<node_pair> pairs = pairs_to_judge(seen);
     for (const nic_sight& nic : seen.nics) {
         const bool is_first =
             nic.node_id == seen.own_id && nic.view.key == seen.input.networks[nic.network].view.key;
