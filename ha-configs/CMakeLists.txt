@@ -53,7 +53,7 @@ foreach(page CHANGELOG admin/by-hand admin/choosing admin/drill admin/faulty-net
         admin/security admin/services admin/setup admin/standby admin/status admin/storage
         admin/suitable-storage admin/quorum-disk admin/troubleshooting admin/two-nodes admin/two-sites admin/without-corosync
         design/architecture design/channel design/path-choice
-        design/engine design/format design/glossary design/hacking
+        design/engine design/episodes design/format design/glossary design/hacking
         design/library design/quorum design/replication design/timeouts)
     install_page(${PROJECT_SOURCE_DIR}/diskhb/doc/${page}.md share/doc/diskhb)
 endforeach()

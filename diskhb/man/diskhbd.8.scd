@@ -199,7 +199,7 @@ connection states. It can misjudge rules with other conditions, such as marks, M
 	kernel, which no signal can change.
 
 *SIGHUP*
-	Reads diskhb.toml and corosync.conf again and applies changes of the nodes, without losing a packet: see
+	Reads diskhb.toml and corosync.conf again and applies changes of the nodes and of *log_level*, without losing a packet: see
 	"NODES". Logs other changes that need a restart. If a file is wrong, nothing is changed.
 	_systemctl reload diskhbd_ sends this signal.
 	While _/etc/diskhb/maintenance_ exists, the daemon releases its volumes instead, and waits: see *maintenance* in diskhb(8).
@@ -231,6 +231,13 @@ A further one replaces the one that has been idle longest; it is refused only if
 	*{"ok":true,"cut_off":false,"nodes_on_ring":1,"node":2,"deadline_s":10,"lost_after_s":10,"roles":{"1":3,"2":1}}*. A node's role is 1 if no partition is better than its own,
 	2 if one is, 3 if it must give up its services, and 4 until its network is steady again. A node that is not heard on the volume for
 	*lost_after_s*, but is still a member, has a network. The last four members are missing if services stay.
+	*episodes* is optional, and lists standbys and fencings. One that is in force ends unless it is told again within 15 s.
+
+*{"verb":"episodes","after":"GENERATION"}*
+	The latest 256 faults and actions that this diskhbd has seen on any node, from which *diskhb history* is made:
+	*{"ok":true,"generation":"...","now_ms":1772372091000,"episodes":[...]}*. Each has an *id*, a *kind*, a *reason*, its *node*, *others* and
+	*network*, *began_ms*, and *ended_ms* unless it is in force. Times are Unix times. *after* is optional: the reply then waits until
+	the generation is another. At most 16 clients can wait.
 
 *{"verb":"version"}*
 	*{"ok":true,"version":"..."}*
@@ -334,6 +341,10 @@ _/run/diskhb/diskhbd.network_
 
 _/run/diskhb/diskhbd.subnets_
 	The subnets that *peers* has found, for the next diskhbd.
+
+_/var/lib/diskhb/decisions/_
+	The latest decisions to close the ring, to start the relay and to give up services, each with the inputs of its last minute.
+	*diskhb report* includes them. There are at most 30 files, which you may delete.
 
 _/run/diskhb-standby/memory_
 	While it exists, 20 s without a request count as a failure of diskhb-standby(8), and not as its stop.
