@@ -75,7 +75,7 @@ bool move_with_clock(kept_record& record, std::int64_t boot_began_ms) {
     record.boot.began_ms = boot_began_ms;
     for (auto& kept : record.episodes) {
         if (kept.is_of_this_boot) {
-            for_each_time(kept.episode, move);
+            move_times(kept.episode, step_ms);
         }
     }
     return std::ranges::any_of(record.episodes, &kept_episode::is_of_this_boot);
@@ -154,6 +154,10 @@ episode sound_episode(episode each) {
     each.longest_ms = sound_time(each.longest_ms);
     for_each_time(each, [](std::int64_t& time_ms) { time_ms = sound_time(time_ms); });
     return each;
+}
+
+void move_times(episode& each, std::int64_t step_ms) {
+    for_each_time(each, [&](std::int64_t& time_ms) { time_ms = sound_time(time_ms + step_ms); });
 }
 
 std::vector<episode> episodes_in(const record_span& span, const std::vector<episode>& all,

@@ -44,7 +44,9 @@ struct record_span {
 // Brings a time from outside into a range in which no sum overflows.
 std::int64_t sound_time(std::int64_t time_ms) noexcept;
 // Bounds the times, texts and lists of an episode from outside, and makes its texts printable.
-control::episode sound_episode(control::episode episode);
+control::episode sound_episode(control::episode each);
+
+void move_times(control::episode& each, std::int64_t step_ms);
 
 // The newest first.
 std::vector<control::episode> episodes_in(const record_span& span,

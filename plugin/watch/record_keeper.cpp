@@ -13,6 +13,7 @@ namespace diskhb::watch {
 namespace {
 
 constexpr std::chrono::hours change_timeout{24};
+constexpr std::chrono::milliseconds prompt_reply{1000};
 constexpr std::chrono::milliseconds ask_gap_least{100};
 constexpr std::chrono::milliseconds ask_again_first{500};
 constexpr std::chrono::seconds ask_again_longest{30};
@@ -82,7 +83,17 @@ void record_keeper::take(const std::string& reply) {
     const auto now = clock::now();
     const auto value = daemon::parse_message(std::as_bytes(std::span(reply)));
     book_.follow_clock(cli::boot_began_ms());
-    if (const auto told = cli::read_node_record(value)) {
+    auto told = cli::read_node_record(value);
+    const auto lag_ms = told ? cli::unix_time_ms() - told->now_ms : 0;
+    const bool is_off = std::abs(lag_ms) > 2 * prompt_reply.count();
+    if (is_off && now - asked_at_ > prompt_reply) {
+        // The reply is late, or the clock has been stepped since. Only a prompt one tells which.
+        generation_.clear();
+        ask_at_ = now;
+    } else if (told) {
+        for (auto& each : told->episodes) {
+            move_times(each, is_off ? lag_ms : 0);
+        }
         control::read_member(value, "generation", generation_);
         book_.take(told->episodes, cli::unix_time_ms());
         if (std::exchange(is_first_reply_, false) && !store_) {
@@ -93,6 +104,9 @@ void record_keeper::take(const std::string& reply) {
         ask_at_ = asked_at_ + ask_gap_least;
     } else if (sight_ == sight::follows && now - asked_at_ >= change_timeout) {
         ask_at_ = now;
+    } else if (sight_ == sight::follows && !reply.empty() && !generation_.empty()) {
+        generation_.clear();  // too many clients wait already, so ask without waiting
+        ask_at_ = now + ask_again_first;
     } else {
         book_.lose_sight(cli::unix_time_ms());
         sight_ = reply.empty() ? sight::absent : sight::refused;

@@ -94,11 +94,9 @@ verb add_history(CLI::App& app) {
     auto options = std::make_shared<history_command>();
     CLI::App* const command =
         app.add_subcommand("history", "Show the outages of the cluster, what diskhb did, and why");
-    command
-        ->add_option_function<std::string>(
-            "--since", [options](const std::string& text) { options->since = text; },
-            "only the outages since then: 2h, 7d, yesterday, 2026-03-01, \"2026-03-01 13:30\"")
-        ->type_name("WHEN");
+    command->add_option_function<std::string>(
+        "--since", [options](const std::string& text) { options->since = text; },
+        "only the outages since then: 2h, 7d, yesterday, 2026-03-01, \"2026-03-01 13:30\"");
     command->add_flag("--json", options->json, "print JSON");
     command->add_option("--config", options->config, "diskhb.toml")->capture_default_str();
     add_socket_option(*command, options->socket);
