@@ -146,6 +146,23 @@ def lossy_port(lab, show, stalls):
     return {"lossy": results_with_stall(lab, stream, stalls)}
 
 
+def history_of(node, cut_ms):
+    """The members of the JSON that hold what diskhb history tells of the cut. The loss before it is part of the same outage."""
+    diskhb = node.lab.binary("bin/diskhb")
+    for _ in range(25):  # after the loss, packets are duplicated for half a minute more
+        told = json.loads(node.run([diskhb, "history", "--json"]).stdout)
+        if all(each["ended_ms"] for each in told["outages"]):
+            break
+        time.sleep(2)
+    cuts = [each for each in told["outages"] if any(one["kind"] == "nic_failed" and one["reason"] == "no_carrier" and one["node"] == 1
+                                                    for one in each["episodes"])]
+    if told["silent"] or len(cuts) != 1 or "n1" not in cuts[0]["nodes"] or cuts[0]["fenced"]:
+        return {"history": node.run([diskhb, "history"]).stdout, "history_is_right": False}
+    head, *steps = node.run([diskhb, "history"]).stdout.split("\n\n")[told["outages"].index(cuts[0])].splitlines()
+    early = sum(step["time_ms"] < cut_ms - 500 for step in cuts[0]["steps"])
+    return {"history": "\n".join([head, *["  (the lines about the loss are left out here)"] * bool(early), *steps[early:]]), "history_is_right": True}
+
+
 def cut_with_diskhb(lab, screen, seconds):
     """Returns the results."""
     first, last = lab.nodes[0], lab.nodes[-1]
@@ -157,6 +174,7 @@ def cut_with_diskhb(lab, screen, seconds):
     show = Show(screen, lab)
     lossy = lossy_port(lab, show, stalls)
     stream = begin_cut(lab, show, max(1, settled_at - time.monotonic()), seconds)
+    cut_ms = time.time() * 1000
     show.run_for(seconds / 2)
     # The pings run in another thread, so that the live view continues.
     with ThreadPoolExecutor(1) as pool:
@@ -173,6 +191,7 @@ def cut_with_diskhb(lab, screen, seconds):
         "longest_gap_limit_ms": PAUSE_LIMIT_MS,
         "ring_rtt_us_p50": round(busy["p50_us"], 1),
         "ring_rtt_idle_us_p50": round(idle["p50_us"], 1),
+        **history_of(last, cut_ms),
     }
 
 
@@ -239,6 +258,16 @@ def summary(result, screen):
     return is_whole and all(part["machine_stall"] for part in slow)
 
 
+def show_history(result, screen):
+    """Returns whether it has the cut, once and with the right node."""
+    screen.title(f"n{result['nodes']}# diskhb history")
+    for line in result["history"].splitlines():
+        screen.say("  " + line, indent=14 if line.startswith(" ") else 2)
+    if not result["history_is_right"]:
+        screen.say(screen.bad("The history does NOT tell the cut of n1."))
+    return result["history_is_right"]
+
+
 def main():
     parser = argparse.ArgumentParser(prog="tests/demo", description=__doc__)
     parser.add_argument("--json", metavar="FILE", help="write what was measured to FILE")
@@ -265,6 +294,8 @@ def main():
     except KeyboardInterrupt:
         sys.exit("tests/demo: interrupted; all of it was removed")
     good = (demo_browse.summary if options.browse else summary)(result, screen)
+    if not options.browse:
+        good = show_history(result, screen) and good
     if options.json:
         with open(options.json, "w", encoding="utf-8") as file:
             json.dump(result, file, indent=2)

@@ -16,7 +16,7 @@ ZERO = {"membership_changes", "quorum_losses", "cpg_lost", "cpg_duplicated", "cp
 KEYS = ZERO | {"nodes", "cuts", "cpg_sent", "longest_gap_ms", "ring_rtt_us_p50",
                "corosync_version", "volume", "cut_seconds", "sites", "whole_at_the_end", "cpg_expected",
                "cpg_delivered", "cpg_corrupt", "longest_gap_limit_ms", "latency_us_p50",
-               "ring_rtt_idle_us_p50", "control"}
+               "ring_rtt_idle_us_p50", "control", "history"}
 TWO_SITES = sys.argv[1:] == ["--two-sites"]
 LINES_MOST = 72 if TWO_SITES else 60  # two screens, and some rows for a busy machine
 NODES = 4 if TWO_SITES else 3
@@ -44,11 +44,14 @@ def main():
     problems += [f"{key} is {result[key]}" for key in sorted(ZERO & result.keys()) if result[key]]
     if not re.search(rf" DOWN +up +{NODES} of {NODES} ", shown):
         problems.append("no line shows the network down and the ring up")
-    if not re.search(r"n1 +was thrown out +stayed a member", "\n".join(shown.splitlines()[-23:])):
-        problems.append("the last screen does not show both results")
+    before, _, history = shown.partition("# diskhb history\n")
+    if not re.search(r"n1 +was thrown out +stayed a member", "\n".join(before.splitlines()[-23:])):
+        problems.append("the screen before the history does not show both results")
+    if not re.search(r"n1 had no carrier on eth0\n.*the outage was over\n\Z", history, re.S) or len(history.splitlines()) > 20:
+        problems.append("it does not end with the history of the cut, on one screen")
     if not re.search(r"# diskhb status\n +degraded", shown):
         problems.append("the status does not show the cut")
-    if not re.search(r"loses\s+\d+\s+%\s+of\s+Corosync", shown):
+    if not re.search(r"loses\s+packets\s+between\s+n1\b[^(]*\(\d+\s+%\)", shown):
         problems.append("the status does not show the loss")
     if TWO_SITES and not re.search(r" up +1/3 up +4 of 4 ", shown):
         problems.append("no line shows the ring cut between the sites")
@@ -56,8 +59,8 @@ def main():
         problems.append("no line shows the ring back")
     if TWO_SITES and not re.search(r"copied in .* reports [1-9]\d* missed .* the copy to the other site", shown, re.S):
         problems.append("the copy on command, the missed deadline or the late copy is not shown")
-    if len(shown.splitlines()) > LINES_MOST or "ssh" in shown:
-        problems.append(f"it takes {len(shown.splitlines())} lines, or speaks of ssh")
+    if len(before.splitlines()) > LINES_MOST or "ssh" in shown:
+        problems.append(f"it takes {len(before.splitlines())} lines before the history, or speaks of ssh")
     if "\033" in shown:
         problems.append("there is colour though nobody looks at a terminal")
     for problem in problems:
