@@ -123,7 +123,7 @@ class cluster_judge {
             story.how_bad = std::min(story.how_bad, each.how_bad);
             story.at_best = std::min(story.at_best, each.level());
         }
-        story.at_best = std::min(story.at_best, own_level_);
+        story.at_best = std::min({story.at_best, own_level_, led_level_});
         state_.reason = state_.story;
         state_.add({story});
     }
@@ -372,6 +372,9 @@ class cluster_judge {
                      : ring.problem.ends_with('.') ? ""
                                                    : "check its storage",
                      ring.interface.empty() ? "ring" : "storage"});
+                if (picture_.story.is_of_volume && !ring.interface.empty()) {
+                    led_level_ = std::min(led_level_, concerns_.back().level());
+                }
             }
         }
     }
@@ -538,10 +541,16 @@ class cluster_judge {
                      "", "storage"});
             } else if (is_heard(node_id)) {
                 judge_unconnected(node_id);
+            } else if (is_cut_off(node_id, by_network)) {
+                add(protection::none,
+                    {error, name + " is not heard over the volume or the network, and may be down",
+                     "", "ring"},
+                    is_told_away(node_id));
             } else {
                 add(protection::none,
                     {error, name + " is not heard over the volume",
-                     "check its storage, or run diskhb setup --apply there", "ring"},
+                     "if it still runs, check its storage, or run diskhb setup --apply there",
+                     "ring"},
                     is_told_away(node_id));
             }
         }
@@ -554,6 +563,7 @@ class cluster_judge {
     std::vector<finding> concerns_;
     std::vector<finding> told_;
     protection own_level_ = protection::full;  // for this node's lack of quorum or Corosync
+    protection led_level_ = protection::full;  // of the rings that add their errors to the story
     cluster_state state_;
 };
 

@@ -55,7 +55,7 @@ class outage_scope {
         if (next.kind == kind::node_lost) {
             lost_until_ms_[next.node] = next.until_ms;
             missed_by_ms_.erase(next.node);
-        } else if (next.kind == kind::fencing && lost_until_ms_[next.node] < next.began_ms) {
+        } else if (next.may_fence() && lost_until_ms_[next.node] < next.began_ms) {
             missed_by_ms_[next.node] = next.until_ms + missed_within_ms;
         }
         if (role_of(next.kind) == role::fault) {

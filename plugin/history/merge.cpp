@@ -226,8 +226,9 @@ std::vector<fact_list> runs_of(fact_list told) {
             until_ms = 0;
         }
         // A node that has seen the request for its own fencing learns the result after its boot.
-        const bool awaits_result =
-            each.kind == kind::fencing && each.has_ended(episode_end::unknown);
+        const bool awaits_result = each.kind == kind::fencing &&
+                                   each.has_ended(episode_end::unknown) &&
+                                   has(each.tellers, each.node);
         until_ms = std::max(until_ms, each.until_ms + (awaits_result ? result_within_ms : 0));
         if (!awaits_result) {
             tellers.insert(each.tellers.front());
@@ -276,9 +277,11 @@ void rename_networks(fact_list& run) {
     if (best == run.end()) {
         return;
     }
+    // In a mesh, each of the other nodes knows only the interface at the end of its own cable.
+    const bool is_hearsay = best->kind == kind::nic_failed && !has(best->tellers, owner);
     std::set<std::string> known;
     for (const auto& each : run) {
-        if (each.tellers == best->tellers && is_named(each)) {
+        if ((each.tellers == best->tellers || is_hearsay) && is_named(each)) {
             known.insert(each.network);
         }
     }

@@ -22,6 +22,10 @@ struct fact : control::episode {
     bool is_fenced() const {
         return kind == control::episode_kind::fencing && has_ended(control::episode_end::over);
     }
+    // Whether a fencing may be why its node goes away.
+    bool may_fence() const {
+        return is_fenced() || (kind == control::episode_kind::fencing && is_in_force());
+    }
     // Whether the node has stopped, and was not only cut off.
     bool is_death() const {
         return kind == control::episode_kind::node_lost &&

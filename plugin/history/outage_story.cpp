@@ -137,9 +137,37 @@ class story_writer {
             !has_any(role::carrier)) {
             return {};
         }
-        return has_any(kind::on_ring) || has_any(kind::peers_on_ring)
-                   ? "the ring carried the cluster's traffic"
-                   : "the ring made up for it";
+        if (has_any(kind::on_ring)) {
+            return "the ring carried the cluster's traffic";
+        }
+        if (has_any(kind::duplicates)) {
+            return "the ring made up for it";
+        }
+        return fmt::format("{}the ring carried other programs' traffic between the nodes",
+                           has_any(kind::links_down) ? "" : "Corosync kept a network link, and ");
+    }
+
+    // Of other kinds or nodes than the first.
+    std::string later_faults_text() const {
+        std::vector<topic> later;
+        std::ranges::copy_if(topics_, std::back_inserter(later), [&](const topic& each) {
+            const bool is_first = std::ranges::any_of(first_, [&](const topic& first) {
+                return first.kind == each.kind
+                           ? has(first.nodes, each.node)
+                           : each.kind == kind::node_lost && has(first.nodes, each.node);
+            });
+            return role_of(each.kind) == role::fault && !is_first &&
+                   (each.kind != kind::node_lost || (each.is_death() && !is_effect(each, topics_)));
+        });
+        return later.empty() ? "" : "then " + faults_text(later, names_, tense::past);
+    }
+
+    // The probes alone can close the ring.
+    bool is_false_alarm() const {
+        return !has_any(role::fault) && !has_any(kind::links_down) && !has_any(kind::fencing) &&
+               std::ranges::any_of(topics_, [](const topic& each) {
+                   return each.kind == kind::ring_closed && each.reason == reason::no_evidence;
+               });
     }
 
     std::string summary() const {
@@ -148,6 +176,8 @@ class story_writer {
             parts.push_back(faults_text(first_, names_, tense::past) +
                             (first_.front().times > 1 ? "," + times_text(first_.front()) : ""));
         }
+        add_once(parts, later_faults_text());
+        add_once(parts, is_false_alarm() ? "no fault was found" : "");
         add_once(parts, has_acted() ? carrier_text() : "");
         for (const auto& each : topics_) {
             add_once(parts, parts.size() <= deeds_max ? deed_text(each) : "");
@@ -228,6 +258,19 @@ class story_writer {
                    : fmt::format("the fencing of {} began", who(fencing));
     }
 
+    // For a request without a result.
+    std::string forestalled_text(const topic& fencing) const {
+        if (!fencing.has_ended(control::episode_end::unknown)) {
+            return {};
+        }
+        const auto asker = std::ranges::find_if(topics_, [&](const topic& each) {
+            return each.is_fenced() && has(fencing.others, each.node);
+        });
+        return asker == topics_.end()
+                   ? "; no result is on record"
+                   : fmt::format("; that was on {}, which was fenced first", who(*asker));
+    }
+
     std::string begin_text(const topic& what) const {
         const auto between = between_text(what, names_);
         const auto because = because_text(what, tense::past, what.nodes.size() > 1);
@@ -261,7 +304,7 @@ class story_writer {
             case kind::standby:
                 return deed_text(what) + because + ", so that Pacemaker moves its services";
             case kind::fencing:
-                return fencing_text(what);
+                return fencing_text(what) + forestalled_text(what);
             default:
                 return fault_step(what);
         }
@@ -331,9 +374,10 @@ class story_writer {
             return "diskhb took no action: the ring needs diskhbd and the shared volume on both "
                    "ends, so Corosync had only its network";
         }
-        return first == kind::unknown || has_any(kind::links_down) || has_any(kind::node_lost)
+        return first == kind::unknown || has_any(kind::links_down) || has_any(kind::node_lost) ||
+                       has_any(kind::fencing)
                    ? "diskhb took no action"
-                   : "diskhb took no action, because Corosync kept its own network links";
+                   : "diskhb took no action; no loss of Corosync's own links is on record";
     }
 
     void write_steps() {
@@ -346,6 +390,11 @@ class story_writer {
             if (!end.empty()) {
                 steps.push_back({each.until_ms, end + (each.times > 1 ? ", the last time" : "")});
             }
+        }
+        if (is_false_alarm()) {
+            steps.push_back({topics_.front().began_ms,
+                             "no loss of Corosync's own links is on record; a firewall may have "
+                             "dropped only diskhbd's probes (UDP port 5404)"});
         }
         if (!has_acted()) {
             const auto at_ms = first_.empty() ? outage_.began_ms : first_.back().began_ms;

@@ -42,10 +42,14 @@ class present_writer {
             }
         }
         const auto is_away = [&](std::uint32_t node_id) { return has(away, node_id); };
+        // After its reset, a node needs some seconds to find its fault again.
+        const bool is_back_alone =
+            !told.is_end_known && !unheard.empty() && now_ms_ <= told.until_ms + unmissed_ms;
         for (const auto& each : first_faults(topics_of(told.facts))) {
             // A node may be switched off before its fencing is known.
             const bool is_out_of_sight =
-                told.is_in_force && each.has_ended(control::episode_end::unknown);
+                (told.is_in_force || (is_back_alone && has(each.tellers, each.node))) &&
+                each.has_ended(control::episode_end::unknown);
             if (each.kind != kind::node_lost &&
                 (is_out_of_sight || std::ranges::any_of(each.nodes, is_away) ||
                  std::ranges::any_of(each.others, is_away))) {
@@ -67,8 +71,12 @@ class present_writer {
         for (const auto& [node_id, each] : fencings_) {
             add({each, {node_id}}, fencing_text(each));
         }
-        if (clauses_.size() == fault_clauses && story_.is_of_network && !has_any(kind::node_lost)) {
-            clauses_.push_back(carrying_text() + "; repair the network");
+        if (clauses_.size() == fault_clauses && !has_any(kind::node_lost)) {
+            if (std::ranges::any_of(topics_, is_network_fault)) {
+                clauses_.push_back(carrying_text() + "; repair the network");
+            } else if (story_.is_of_volume && has_any(kind::volume_lost)) {
+                clauses_.emplace_back("check the storage");
+            }
         }
         if (const auto carried = std::ranges::find(topics_, kind::on_ring, &topic::kind);
             clauses_.empty() && carried != topics_.end()) {
@@ -131,7 +139,9 @@ class present_writer {
         }
         if (what.kind == kind::node_lost || what.kind == kind::fencing) {
             add_nodes(story_.away, what.nodes);
-        } else {
+        } else if (what.kind == kind::volume_lost) {
+            story_.is_of_volume = true;
+        } else if (what.kind != kind::daemon_silent) {
             story_.is_of_network = true;
         }
     }
@@ -159,7 +169,10 @@ class present_writer {
                 return each.kind == cause.kind && has(each.nodes, cause.node);
             });
         });
-        if (!now.empty() || !causes_.empty() || has_action()) {
+        const bool is_storage_down = std::ranges::any_of(topics_, [](const topic& each) {
+            return each.kind == kind::volume_lost && each.nodes.size() > 1;
+        });
+        if (!now.empty() || !causes_.empty() || has_action() || is_storage_down) {
             std::ranges::copy_if(topics_, std::back_inserter(now), [](const topic& each) {
                 return each.kind == kind::volume_lost || each.kind == kind::daemon_silent;
             });
@@ -282,8 +295,9 @@ class present_writer {
         if (has_any(kind::duplicates)) {
             return "the ring makes up for it";
         }
-        return has_any(kind::peers_on_ring) ? "the ring carries that traffic between the nodes"
-                                            : "diskhb has taken no action";
+        return has_any(kind::peers_on_ring)
+                   ? "the ring carries other programs' traffic between the nodes"
+                   : "diskhb has taken no action";
     }
 
     const watch::node_names& names_;

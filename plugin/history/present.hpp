@@ -9,12 +9,13 @@ namespace diskhb::history {
 
 struct present_story {
     // The node, the fault and what happens next. Empty if nothing is in force, or only a fault of
-    // the storage, of which the rings' own states say more.
+    // one node's storage, of which its ring says more.
     std::string line;
     bool is_of_network = false;  // it tells a fault of the network, or what diskhb does then
     std::vector<std::uint32_t> nodes{};  // that it accounts for
     std::vector<std::uint32_t> away{};   // those of them that are lost or fenced
-    std::string last_outage{};           // in one line; empty if there is none, or it is not over
+    bool is_of_volume = false;
+    std::string last_outage{};  // in one line; empty if there is none, or it is not over
 };
 
 // `unheard`: the nodes that do not answer now, ascending.

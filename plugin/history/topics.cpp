@@ -82,6 +82,15 @@ bool is_mirror_image(const topic& lost, const std::vector<topic>& all) {
                lost.tellers, [&](auto teller) { return is_lost_too(teller) && is_blamed(teller); });
 }
 
+// The others cannot tell such a node from a dead one.
+bool has_lost_both(const topic& lost, std::span<const topic> all) {
+    return std::ranges::all_of(std::array{kind::nic_failed, kind::volume_lost}, [&](kind what) {
+        return std::ranges::any_of(all, [&](const topic& each) {
+            return each.kind == what && has(each.nodes, lost.node) && each.meets(lost);
+        });
+    });
+}
+
 bool goes_with(const topic& known, const topic& next) {
     using enum control::episode_kind;
     constexpr std::array shared = {nic_failed, volume_lost, daemon_silent,
@@ -130,7 +139,7 @@ std::vector<topic> topics_of(std::span<const fact> facts) {
 bool is_effect(const topic& lost, std::span<const topic> all) {
     return std::ranges::any_of(all, [&](const topic& each) {
         if (each.kind == kind::fencing) {
-            return each.node == lost.node && each.began_ms < lost.began_ms;
+            return each.may_fence() && each.node == lost.node && each.began_ms < lost.began_ms;
         }
         return !lost.is_death() && each.kind != kind::node_lost &&
                role_of(each.kind) == role::fault && each.began_ms <= lost.began_ms;
@@ -142,7 +151,7 @@ std::vector<topic> first_faults(std::span<const topic> all) {
     for (const auto& each : all) {
         if (role_of(each.kind) == role::fault &&
             (first.empty() || each.began_ms <= first.front().began_ms + together_ms) &&
-            (each.kind != kind::node_lost || !is_effect(each, all))) {
+            (each.kind != kind::node_lost || !(is_effect(each, all) || has_lost_both(each, all)))) {
             first.push_back(each);
         }
     }

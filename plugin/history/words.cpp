@@ -36,7 +36,7 @@ std::string nic_text(reason why, const std::string& nic) {
         case reason::no_carrier:
             return "no carrier on " + nic;
         case reason::no_answers:
-            return fmt::format("a carrier on {}, but no answer from any host there", nic);
+            return "no answer from any host on " + nic;
         case reason::filtered:
             return fmt::format("answers to ARP on {}, but none to pings, as behind a firewall",
                                nic);

@@ -260,6 +260,14 @@ TEST_F(protection_test, lets_no_story_hide_what_is_worse) {
     EXPECT_THAT(text(), Not(HasSubstr("also: the story")));
 }
 
+TEST_F(protection_test, blames_no_storage_for_a_member_that_is_silent_on_the_network_too) {
+    silence(4);
+    cut(4, &watch::node_view::on_network);
+    picture_.views.erase(4);
+    EXPECT_THAT(text(), testing::AllOf(HasSubstr("n4 is not heard over the volume or the network"),
+                                       Not(HasSubstr("storage"))));
+}
+
 TEST_F(protection_test, ends_with_the_last_outage) {
     picture_.story.last_outage = "an outage";
     EXPECT_THAT(text(), testing::AllOf(StartsWith("protected: cluster tide"),

@@ -286,6 +286,54 @@ TEST_F(story_test, joins_what_a_node_has_recorded_before_and_after_its_reset) {
     EXPECT_EQ(history().outages.size(), 2U);
 }
 
+TEST_F(story_test, lets_no_request_without_a_result_explain_a_later_death) {
+    play_cable();
+    tell(1, kind::fencing, reason::not_ours, 2, 7, 8, {1}).end = episode_end::unknown;
+    EXPECT_THAT(
+        steps(),
+        testing::Contains(HasSubstr("to have n2 fenced; that was on n1, which was fenced first")));
+    play_death(1, 2, 70);
+    const auto all = history(100, {1});
+    ASSERT_EQ(all.outages.size(), 2U) << history_text(all);
+    EXPECT_THAT(all.outages[0].summary, StartsWith("n2 fell silent"));
+}
+
+TEST_F(story_test, takes_the_loss_of_cable_and_volume_for_no_death) {
+    unplug(1, 0, 6).end = episode_end::unknown;
+    tell(1, kind::volume_lost, reason::unknown, 1, 0.1, 6).end = episode_end::unknown;
+    EXPECT_EQ(line(20, {1}),
+              "n1 had no carrier on eth0, and n1 had no access to the shared volume");
+    tell(1, kind::fencing, reason::not_ours, 1, 8, 9, {2});
+    unplug(1, 22, 25);
+    tell(2, kind::node_lost, reason::fell_silent, 1, 0.1, 28);
+    EXPECT_THAT(only_outage(100, {1}).fenced, ElementsAre("n1"));
+    EXPECT_THAT(only_outage().summary, Not(HasSubstr("fell silent")));
+}
+
+TEST_F(story_test, names_all_nodes_that_lose_the_volume_and_a_later_fault) {
+    tell(1, kind::volume_lost, reason::unknown, 1, 0, 20);
+    EXPECT_EQ(line(5), "");
+    tell(2, kind::volume_lost, reason::unknown, 2, 0, 20);
+    EXPECT_EQ(line(5), "all nodes have no access to the shared volume; check the storage");
+    EXPECT_FALSE(present(5).is_of_network);
+    unplug(1, 19, 30);
+    EXPECT_THAT(only_outage().summary, HasSubstr("volume; then n1 had no carrier on eth0;"));
+}
+
+TEST_F(story_test, keeps_each_interface_that_a_neighbour_in_a_mesh_knows) {
+    with_nodes(3);
+    unplug(2, 0, 20).network = "to2";
+    unplug(3, 0, 20).network = "to3";
+    tell(2, kind::peers_on_ring, reason::unknown, 1, 1, 20, {2});
+    EXPECT_THAT(only_outage().summary,
+                StartsWith("n1 had no carrier on to2 and to3; Corosync kept a network link"));
+}
+
+TEST_F(story_test, explains_a_close_without_a_fault) {
+    tell(1, kind::ring_closed, reason::no_evidence, 1, 0, 40, {2});
+    EXPECT_THAT(steps(), testing::Contains(HasSubstr("probes (UDP port 5404)")));
+}
+
 TEST_F(story_test, lasts_until_corosync_is_back_on_the_network) {
     unplug(1, 0, 25);
     tell(1, kind::on_ring, reason::unknown, 1, 1, 28, {2});
