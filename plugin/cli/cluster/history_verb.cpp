@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "diskhb/copy.hpp"
 #include "plugin/cli/common/since_option.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/config/host_list.hpp"
