@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // An episode is one fault, or one action, with its begin and its end, as one node has seen it. The
 // first line of the status tells those that are in force, and `diskhb history` those that belong
-// together (doc/design/history.md). Nodes store and exchange them as JSON, so the names of members
+// together (doc/design/episodes.md). Nodes store and exchange them as JSON, so the names of members
 // and of the enums' values never change. A value from a later version is read as `unknown`.
 #pragma once
 
@@ -92,6 +92,7 @@ struct episode {
     std::string network{};                // the interface, on `node` if that is known; may be empty
     // network_faulty: its figure. volume_lost and a failed fencing: the error. standby, and
     // `deadline`: the resources that have not stopped. relay: why services cannot count on it.
+    // `not_ours`: the program that has asked.
     std::string detail{};
     std::int64_t began_ms = 0;
     std::optional<std::int64_t> ended_ms{};  // missing while it is in force

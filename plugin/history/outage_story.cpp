@@ -244,18 +244,19 @@ class story_writer {
     }
 
     std::string fencing_text(const topic& fencing) const {
+        // The detail of a fencing that has failed is its error.
+        control::episode asked = fencing;
+        asked.detail = fencing.has_ended(control::episode_end::failed) ? "" : fencing.detail;
         if (is_ours(fencing)) {
-            // The detail of a fencing that has failed is its error.
-            control::episode asked = fencing;
-            asked.detail = fencing.has_ended(control::episode_end::failed) ? "" : fencing.detail;
             return fmt::format("diskhb asked to have {} fenced{}", who(fencing),
                                because_text(asked, tense::past));
         }
-        return fencing.reason == reason::not_ours
-                   ? fmt::format(
-                         "Pacemaker or an administrator, not diskhb, asked to have {} fenced",
-                         who(fencing))
-                   : fmt::format("the fencing of {} began", who(fencing));
+        if (fencing.reason != reason::not_ours) {
+            return fmt::format("the fencing of {} began", who(fencing));
+        }
+        return fmt::format("{}, not diskhb, asked to have {} fenced",
+                           asked.detail.empty() ? "Pacemaker or an administrator" : asked.detail,
+                           who(fencing));
     }
 
     // For a request without a result.

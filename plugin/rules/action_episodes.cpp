@@ -65,6 +65,15 @@ std::string as_detail(const std::string& text) {
     return printable(text.substr(0, action_episodes::detail_bytes_max));
 }
 
+// Without the process id. Pacemaker 2.1.5 loses the name of a stonith_admin that has a tag.
+std::string client_text(const fencing_event& event) {
+    const auto name = event.client.substr(0, event.client.find('.'));
+    if (name == "pacemaker-controld") {
+        return "Pacemaker";
+    }
+    return name == "(null)" ? "stonith_admin" : as_detail(name);
+}
+
 std::string resources_text(const std::vector<std::string>& resources) {
     constexpr std::size_t room_for_rest = 20;
     std::string text;
@@ -241,6 +250,7 @@ void action_episodes::learn_own_fencing(turn& now, const fencing_event& result) 
         .reason = is_ours(result) ? episode_reason::deadline : episode_reason::not_ours,
         .node = now.facts.own_id,
         .others = others_of(now.facts, result),
+        .detail = is_ours(result) ? "" : client_text(result),
         .began_ms = at_ms,
         .ended_ms = at_ms + rest_of_second_ms,
         .end = episode_end::over,
@@ -306,7 +316,7 @@ episode& action_episodes::begin_fencing(const turn& now, const fencing_event& re
     episode& fencing = begin(episode_kind::fencing, node_id, at_ms, is_retry ? former : nullptr);
     fencing.reason = reason;
     fencing.others = others_of(now.facts, request);
-    fencing.detail = reason == episode_reason::deadline ? resources : "";
+    fencing.detail = reason == episode_reason::deadline ? resources : client_text(request);
     fencing.limit_ms = reason == episode_reason::deadline ? now.facts.stop_deadline_ms : 0;
     return fencing;
 }

@@ -127,7 +127,7 @@ class story_test : public testing::Test {
             tell(id, kind::links_down, reason::unknown, id, 1, 8, {1});
             tell(id, kind::ring_closed, reason::unserved, 1, 2.1, 55, {id});
             tell(id, kind::node_lost, reason::kept_out, 1, 6.6, 28);
-            tell(id, kind::fencing, reason::not_ours, 1, 7, 8.2, {2});
+            tell(id, kind::fencing, reason::not_ours, 1, 7, 8.2, {2}).detail = "Pacemaker";
             unplug(id, 19.3, 25.2);
         }
     }
@@ -178,7 +178,7 @@ TEST_F(story_test, tells_a_pulled_cable_with_its_fencing_as_one_outage) {
             ElementsAre("n1 had no carrier on eth0", StartsWith("Corosync lost its own network"),
                         "diskhb closed the ring to n1, because its clients could not reach it",
                         StartsWith("n1 dropped out of the cluster"),
-                        "Pacemaker or an administrator, not diskhb, asked to have n1 fenced",
+                        "Pacemaker, not diskhb, asked to have n1 fenced",
                         "n2 fenced n1", "eth0 worked again on n1", "n1 rejoined the cluster",
                         "diskhb opened the ring to n1 again", "the outage was over"));
     }

@@ -136,6 +136,7 @@ TEST_F(action_story, tells_a_quick_fencing_of_another_client_once) {
     EXPECT_EQ(read(history), (events{fencing_requested, node_fenced}));
     EXPECT_EQ(text, "n1 was fenced by n3 at the request of pacemaker-controld.9 on n2");
     EXPECT_EQ(last().reason, episode_reason::not_ours);
+    EXPECT_EQ(last().detail, "Pacemaker");
     EXPECT_EQ(read(history), events{});
     restart();
     EXPECT_EQ(read(history), events{});
