@@ -142,8 +142,9 @@ add_lab_test(drill 1200 ring/test_drill.py)
 add_lab_test(drill_ipv6 300 ring/test_drill_ipv6.py)
 add_lab_test(drill_timer 300 ring/test_drill_timer.py)
 add_lab_test(report 400 ring/test_report.py)
+add_lab_test(history 400 ring/test_history.py)
 add_lab_test(network_users 120 ring/test_network_users.py)
-side_by_side(WAITS format_1 without_uring cleanup report network_users spare forgotten_reload corosync_reload
+side_by_side(WAITS format_1 without_uring cleanup report history network_users spare forgotten_reload corosync_reload
     refused_requests)
 side_by_side(STREAMS drill watch volume_faults node_list daemon_restart cuts_in_a_row without_ring
     node_death ring_stall split drill_timer drill_ipv6)
@@ -231,6 +232,12 @@ foreach(case cable loss flap filter evidence)
     add_lab_test(closing_${case} 400 faults/test_closing.py ${case})
     side_by_side(WAITS closing_${case})
 endforeach()
+foreach(case closing relay level)
+    add_lab_test(decisions_${case} 400 faults/test_decisions.py ${case})
+    side_by_side(WAITS decisions_${case})
+endforeach()
+add_lab_test(episodes 600 faults/test_episodes.py)
+side_by_side(WAITS episodes)
 add_lab_test(faults_stuck_sync 300 faults/test_stuck_sync.py)
 foreach(blow kill stop volume flood join)
     add_lab_test(faults_fail_safe_${blow} 400 faults/test_fail_safe.py ${blow})
@@ -265,7 +272,7 @@ add_lab_test(services_upgrade 3600 pacemaker/test_services_upgrade.py)
 add_lab_test(services_upgrade_keeper 3600 pacemaker/test_services_upgrade.py 0.4.0)
 add_lab_test(services_upgrade_standby 3600 pacemaker/test_services_upgrade.py 0.5.0)
 side_by_side(STREAMS services_upgrade_keeper services_upgrade_standby)
-foreach(case crash failing successor no-ring off once)
+foreach(case crash failing successor no-ring off once told not-ours)
     add_lab_test(deadline_${case} 600 pacemaker/test_deadline.py ${case})
     side_by_side(STREAMS deadline_${case})
 endforeach()
@@ -528,7 +535,8 @@ set(law situation_hanging situation_relay services_standby setup_guests relay_fi
 set(ring
     cuts_3_nodes node_death volume_replaced daemon io_errors refused_requests story_29 story_92
     faults_stutter faults_large copies_told copies_slow-link guest channel seal_packets
-    faults_time_limit closing_cable closing_loss closing_evidence no_alarm moved_node rights)
+    faults_time_limit closing_cable closing_loss closing_evidence no_alarm moved_node rights
+    decisions_closing history)
 set(quorum
     quorum_split_lowest quorum_node_death quorum_withdrawal quorum_volume_lost quorumd quorum_change_refusals
     quorum_last_man quorum_daemon quorum_freeze quorum_sets quorum_change quorum_survivors_2
