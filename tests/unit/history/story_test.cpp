@@ -178,8 +178,8 @@ TEST_F(story_test, tells_a_pulled_cable_with_its_fencing_as_one_outage) {
             ElementsAre("n1 had no carrier on eth0", StartsWith("Corosync lost its own network"),
                         "diskhb closed the ring to n1, because its clients could not reach it",
                         StartsWith("n1 dropped out of the cluster"),
-                        "Pacemaker, not diskhb, asked to have n1 fenced",
-                        "n2 fenced n1", "eth0 worked again on n1", "n1 rejoined the cluster",
+                        "Pacemaker, not diskhb, asked to have n1 fenced", "n2 fenced n1",
+                        "eth0 worked again on n1", "n1 rejoined the cluster",
                         "diskhb opened the ring to n1 again", "the outage was over"));
     }
 }
