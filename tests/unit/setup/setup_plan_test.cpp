@@ -370,7 +370,7 @@ TEST(setup_plan, lets_services_move_only_with_a_manager_and_agents) {
     input.pacemaker.runs = true;
     input.wish.standby = true;
     EXPECT_THAT(plan_for(input).new_config, HasSubstr("services = \"auto\""));
-    EXPECT_THAT(plan_for(input).price, testing::Contains(HasSubstr("about 20 s later")));
+    EXPECT_THAT(plan_for(input).price, testing::Contains(HasSubstr("about 20 s longer")));
     EXPECT_THAT(actions_of(plan_for(input)), ContainsRegex("#kind.*<clone"));
     input.wish.standby.reset();
     input.wish.without_agents = true;
