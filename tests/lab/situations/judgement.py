@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 import bounds
 from bounds import ASKING_S, EDGE_S, NOISE_S, PARTING_S, SLACK_S
 from outcome import Phase, Run, is_protected
-from situation import FENCE_DELAY_S, WORK, other_of_two
+from situation import DATABASES, FENCE_DELAY_S, WORK, other_of_two
 
 QUICKER = "a shorter outage"
 NO_CONTROLLER = "peer process is no longer available"  # why Pacemaker fences a node whose respawn is late
@@ -102,7 +102,9 @@ def _next_failover(situation, ours, control):
     if not control.failover.outages:
         # The control has no node left to which it could fail over. So any time is better, but the failover must succeed.
         sound = Phase(ours.failover.outages, fenced=["the dead node"], lost_rows=control.fault.lost_rows)
-        return _phase(situation, ours.failover, sound, lambda _: math.inf, needed_moves=1)
+        # The lab leaves the dead node of a database off, and lists that last. Any other entry is a ban or a failed stop.
+        stuck = ours.failover.stuck[:-1] if situation.services in DATABASES else ours.failover.stuck
+        return _phase(situation, replace(ours.failover, stuck=stuck), sound, lambda _: math.inf, needed_moves=1)
     # The services may have ended on another node than in the control, and only the fencing of n1 is delayed.
     delay_s = FENCE_DELAY_S * (situation.stonith == "delayed") * ((_dead_node(ours) == "n1") - (_dead_node(control) == "n1"))
     return _phase(situation, ours.failover, control.failover, lambda _: SLACK_S + delay_s, needed_moves=1)

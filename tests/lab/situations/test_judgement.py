@@ -230,6 +230,12 @@ class Rules(Judging):
         for text, wrong in (("still without service", {"down": [CLIENT]}), ("rows are lost", {"lost_rows": 9})):
             self.assert_breach(f"in the next failover, .*{text}", replace(UNHARMED, failover=replace(NEXT, **wrong)), control)
 
+    def test_only_the_dead_node_of_a_database_may_need_an_administrator_after_that_failover(self):
+        control, line = replace(FAILS_OVER, failover=Phase()), DATABASE + "paf"
+        self.assertIs(self.verdict(replace(UNHARMED, failover=replace(NEXT, stuck=["postgres"])), control, line=line), Verdict.BETTER)
+        for stuck, words in ((["postgres", "postgres"], line), (["db-ip", "postgres"], line), (["postgres"], "")):
+            self.assert_breach("next failover, .* needs an administrator", replace(UNHARMED, failover=replace(NEXT, stuck=stuck)), control, line=words)
+
     def test_a_service_that_stays_has_a_longest_pause(self):
         def lacks(line, ours):
             return lost_lead(parse(f"{line} must=stay"), ours, Verdict.BETTER, [])
