@@ -167,7 +167,8 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 
 	*--since* _WHEN_
 		Only the outages that were not over by then: an age (30m, 2h, 7d, "2 weeks ago"), _today_, _yesterday_, a date
-		(2026-03-01), a time of today (13:30), or both ("2026-03-01 13:30:05"). Times are local unless _UTC_ or _Z_ follows.
+		(2026-03-01), a time of today (13:30), or both ("2026-03-01 13:30:05"). Times are local unless _UTC_, _Z_ or an
+		offset such as +01:00 follows. @SECONDS is a Unix time.
 
 	*--json*
 		Prints _outages_, the nodes that are _silent_, and the _problems_ with records and clocks.

@@ -80,11 +80,27 @@ std::optional<std::time_t> time_of_date(std::string text, std::time_t now) {
     return std::nullopt;
 }
 
+// As `date -Is` and `date +@%s` print it.
+std::optional<std::time_t> time_of_stamp(const std::string& text) {
+    std::tm parts{};
+    for (const char* const form : {"%Y-%m-%dT%H:%M:%S%z", "%Y-%m-%d %H:%M:%S%z", "@%s"}) {
+        const char* const rest = strptime(text.c_str(), form, &parts);
+        if (rest != nullptr && *rest == '\0' && parts.tm_year >= 70) {
+            const auto offset = parts.tm_gmtoff;
+            const auto day = parts.tm_mday;
+            const auto time = timegm(&parts);
+            return parts.tm_mday == day ? std::optional(time - offset) : std::nullopt;
+        }
+    }
+    return std::nullopt;
+}
+
 }  // namespace
 
 std::time_t parse_since(const std::string& text, std::time_t now) {
     auto time = time_of_age(text, now);
     time = time ? time : time_of_date(text, now);
+    time = time ? time : time_of_stamp(text);
     if (!time || *time > now) {
         throw setup_error(
             exit_usage,

@@ -23,6 +23,8 @@ TEST(parse_since, takes_dates_and_times) {
     EXPECT_EQ(parse_since("2026-02-28 UTC", now), now - 129600);
     EXPECT_EQ(parse_since("yesterday UTC", now), now - 129600);
     EXPECT_EQ(parse_since("11:30 UTC", now), now - 1800);
+    EXPECT_EQ(parse_since("2026-03-01T12:30:00+01:00", now), now - 1800);
+    EXPECT_EQ(parse_since("@1772366000", now), now - 400);
     std::tm local{};
     const auto time = parse_since("2026-02-01 13:30", now);
     localtime_r(&time, &local);
@@ -32,7 +34,7 @@ TEST(parse_since, takes_dates_and_times) {
 TEST(parse_since, refuses_all_else) {
     for (const auto* const text :
          {"", " ", "2", "h", "2x", "1.5h", "2h!", "99999999999d", "2025-02-30", "26-01-01",
-          "2026-01-01 25:00", "2026-03-03", "tomorrow"}) {
+          "2026-01-01 25:00", "2026-03-03", "tomorrow", "2025-02-30T10:00:00+01:00"}) {
         EXPECT_THROW(parse_since(text, now), setup_error) << text;
     }
 }
