@@ -37,8 +37,8 @@ class Listener:
     @contextlib.contextmanager
     def during_fault(self):
         """Its end waits for the answers, so it must enclose the repair."""
-        self.began_at, holder = time.time(), self.victim.holder
-        timers = [threading.Timer(at_s, self._ask, (node, holder)) for at_s in _moments_s(self.lab.situation) for node in self.lab.nodes if self.is_told]
+        self.began_at, holders = time.time(), {node.name: node.holder for node in self.lab.nodes}
+        timers = [threading.Timer(at_s, self._ask, (node, holders)) for at_s in _moments_s(self.lab.situation) for node in self.lab.nodes if self.is_told]
         for timer in timers:
             timer.start()
         try:
@@ -61,13 +61,13 @@ class Listener:
         interfaces = sorted({name for nic in nics for name in (nic.name, nic.device)})
         return Story(self.began_at, interfaces, self.first_lines, self.histories) if self.is_told else None
 
-    def _ask(self, node, victims_holder):
+    def _ask(self, node, first_holders):
         began_s, holder = time.time() - self.began_at, node.holder
         with contextlib.suppress(LabError, OSError):  # the node may be fenced meanwhile
-            has_booted = self.victim.holder is not victims_holder
-            if node.name not in self.lab.running or has_booted and node is self.victim and (node.daemon_status() or {}).get("uptime_s", 0) < STARTS_S:
+            has_booted = holder is not first_holders[node.name]
+            if node.name not in self.lab.running or has_booted and (node.daemon_status() or {}).get("uptime_s", 0) < STARTS_S:
                 return
             line = self.lab.status(node)
             if node.name in self.lab.running and node.holder is holder:
                 self.first_lines.append({"node": node.name, "began_s": round(began_s, 1), "ended_s": round(time.time() - self.began_at, 1),
-                                         "has_victim_booted": self.victim.holder is not victims_holder, "line": line})
+                                         "has_victim_booted": self.victim.holder is not first_holders[self.victim.name], "line": line})

@@ -78,7 +78,8 @@ def _outage(situation, story, outage, fenced, control):
     if sorted(outage["fenced"]) != sorted(fenced):
         yield f"has the fencings {outage['fenced']}, but the device has done {fenced}"
     after_s = outage["began_ms"] / 1000 - story.began_at
-    is_timed = situation.before == "nothing" and not situation.is_planned and situation.fault not in MAY_BE_TOLD
+    has_earlier_fault = situation.before != "nothing" or situation.sensor == "no-probes"
+    is_timed = not has_earlier_fault and not situation.is_planned and situation.fault not in MAY_BE_TOLD
     if is_timed and not -1 <= after_s <= FOUND_S.get(situation.fault, BEGIN_S):
         yield f"begins {after_s:.1f} s after the fault"
     if outage["would_have_split"] and not control.parted_s and abs(situation.seconds - situation.token_s) > EDGE_S:
@@ -98,12 +99,14 @@ def _after_repair(situation, ours, history, control):
             yield "has an outage that lasts, although the cluster is protected"
 
 
-def _after_failover(ours, history, former):
+def _after_failover(situation, ours, history, former):
     """If the first outage has not ended, the death belongs to it."""
     if "outages" not in former or any(each["ended_ms"] is None for each in former["outages"]) or not ours.failover.fenced:
         return
     dead, outages = next(iter(ours.failover.places.values()))[0], history["outages"]
-    if len(outages) != len(former["outages"]) + 1:
+    # To the others, a node that has lost both ways only briefly was just late. Its own record has died with it.
+    is_lost = situation.fault == "cable-and-lun" and situation.seconds < situation.detection_s and dead == _victim(situation)
+    if len(outages) not in {len(former["outages"]) + 1, *[1] * is_lost}:
         yield f"has {len(outages)} outages, and had {len(former['outages'])} before the death of {dead}"
     elif (outages[0]["nodes"], outages[0]["networks"], outages[0]["fenced"]) != ([dead], [], [dead]):
         yield f"tells the death of {dead} as '{outages[0]['summary']}', with the fencings {outages[0]['fenced']}"
@@ -121,6 +124,6 @@ def untold(situation, ours, control):
             elif when == "repair":
                 texts = _after_repair(situation, ours, history, control)
             else:
-                texts = _after_failover(ours, history, histories["repair"].get(name, {}))
+                texts = _after_failover(situation, ours, history, histories["repair"].get(name, {}))
             found += (f"after the {when}, the history of {name} {text}" for text in texts)
     return found
