@@ -107,6 +107,18 @@ sign judge_nic(const scene& seen, const nic_sight& nic, const nic_company& compa
     return found;
 }
 
+// Whether the probes had fallen silent for another cause, so that they cannot date this fault.
+bool is_older_than_fault(const scene& seen, const sign& found, const sign_filter& signs) {
+    constexpr episode_time shows_within = 3s;
+    const bool shows_at_once =
+        found.reason == episode_reason::no_carrier || found.reason == episode_reason::address_lost;
+    const auto is_of_other_node = [&](const sighting& each) {
+        return each.kind == episode_kind::nic_failed && each.node != found.node;
+    };
+    return found.since < seen.now - shows_within &&
+           (shows_at_once || signs.was_in_force(0ms, is_of_other_node));
+}
+
 }  // namespace
 
 bool had_failed_nic(const sign_filter& signs, std::uint32_t node_id, episode_time ago) {
@@ -138,6 +150,9 @@ void nic_signs::step(const scene& seen, episode_time age, sign_filter& signs) {
             return each.kind == found.kind && each.node == found.node &&
                    each.network == found.network && each.reason != found.reason;
         });
+        if (is_older_than_fault(seen, found, signs)) {
+            found.since = seen.now;
+        }
         if (follows_other_reason) {
             found.since = seen.now;
             found.hold =

@@ -131,7 +131,9 @@ sign lost_link_sign(const scene& seen, episode_kind kind, node_pair nodes) {
         const episode_time silent_for = in_ms(seen.peer(nodes.second)->unanswered_for);
         found.is_proven |=
             silent_for >= path_policy::falter && have_run_for(seen, nodes, path_policy::arrival);
-        found.since = seen.not_before_start(seen.now - silent_for, nodes);
+        // knet needs less than `token` to find a loss. Before that, only the probes were dropped.
+        const bool dates_loss = silent_for <= seen.input.rules.token + path_policy::falter;
+        found.since = seen.not_before_start(dates_loss ? seen.now - silent_for : seen.now, nodes);
     }
     return found;
 }
@@ -246,7 +248,8 @@ std::optional<sign> split_sign(const scene& seen, node_pair nodes, std::size_t n
     if (way != nullptr) {
         found.hold = way->found->verdict.is_proven ? seen.input.patience : witnesses_take;
     } else {
-        found.hold = 1000ms;
+        // The ends tell it sooner. A Corosync that has stood still misses its links for a while.
+        found.hold = std::max<episode_time>(seen.input.rules.token, 1000ms);
     }
     return found;
 }
