@@ -22,6 +22,7 @@ enum class episode_kind {
     // Consequences.
     links_down,   // knet had no network link from `node` to `others`, which ran
     quorum_lost,  // by `node`, because of one of the faults
+    node_left,    // `node` has left the membership by a clean stop, during one of the faults
     // What carries the cluster.
     on_ring,        // Corosync's packets between `node` and `others`
     duplicates,     // of Corosync's packets between `node` and `others`
@@ -34,8 +35,9 @@ enum class episode_kind {
     fencing,           // of `node`, by `others`: from the request to the result
 };
 BOOST_DESCRIBE_ENUM(episode_kind, unknown, nic_failed, network_split, network_faulty, volume_lost,
-                    daemon_silent, node_lost, links_down, quorum_lost, on_ring, duplicates,
-                    peers_on_ring, relay, ring_closed, ring_stands_back, standby, fencing)
+                    daemon_silent, node_lost, links_down, quorum_lost, node_left, on_ring,
+                    duplicates, peers_on_ring, relay, ring_closed, ring_stands_back, standby,
+                    fencing)
 
 enum class episode_reason {
     unknown,
@@ -52,7 +54,7 @@ enum class episode_reason {
     flapping,
     // node_lost
     fell_silent,     // on network and volume at once
-    corosync_ended,  // while the host ran
+    corosync_ended,  // or stood still, while the host ran
     kept_out,        // it ran, but neither network nor ring joined it to the others
     // ring_closed, and `unserved` also standby
     unserved,  // clients cannot reach it
@@ -92,7 +94,7 @@ struct episode {
     std::string network{};                // the interface, on `node` if that is known; may be empty
     // network_faulty: its figure. volume_lost and a failed fencing: the error. standby, and
     // `deadline`: the resources that have not stopped. relay: why services cannot count on it.
-    // `not_ours`: the program that has asked.
+    // `not_ours`: the program that has asked. node_lost: why the ring did not keep it.
     std::string detail{};
     std::int64_t began_ms = 0;
     std::optional<std::int64_t> ended_ms{};  // missing while it is in force

@@ -385,7 +385,7 @@ class cluster_judge {
              is_heard(node_id) ? "repair its network, or start Corosync there if it is stopped"
                                : "start Corosync there",
              "quorum"},
-            std::ranges::count(picture_.story.nodes, node_id) != 0 ||
+            is_told_away(node_id) || std::ranges::count(picture_.story.parted, node_id) != 0 ||
                 (is_network_told() && own_level_ == protection::none &&
                  std::ranges::count(picture_.story.nodes, picture_.local_node_id) != 0));
         return {

@@ -152,6 +152,7 @@ role role_of(kind what) {
             return role::action;
         case kind::links_down:
         case kind::quorum_lost:
+        case kind::node_left:
         case kind::unknown:
             break;
     }

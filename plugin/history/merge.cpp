@@ -64,12 +64,13 @@ fact clean(const control::episode& told, std::uint32_t teller, std::int64_t shif
     }
     found.limit_ms = std::clamp<std::int64_t>(told.limit_ms, 0, last_time_ms);
     found.times = std::clamp<std::uint32_t>(told.times, 1, times_max);
-    found.last_began_ms =
-        found.times == 1 ? found.began_ms
-                         : std::clamp(shifted(told.last_began_ms), found.began_ms, found.until_ms);
+    // It may have gone on after a time in which its node could not see it.
+    const auto seen_since_ms =
+        std::clamp(shifted(told.last_began_ms), found.began_ms, found.until_ms);
+    found.last_began_ms = found.times == 1 ? found.began_ms : seen_since_ms;
     found.longest_ms =
         std::clamp<std::int64_t>(told.longest_ms, 0, found.until_ms - found.began_ms);
-    found.at_most_ms = std::max(found.longest_ms, found.until_ms - found.last_began_ms);
+    found.at_most_ms = std::max(found.longest_ms, found.until_ms - seen_since_ms);
     return found;
 }
 
@@ -299,10 +300,14 @@ bool is_own_word(const fact& told) {
            told.kind != kind::node_lost;
 }
 
+std::int64_t latest_begin_ms(const fact_list& run) {
+    return std::ranges::max(run, {}, &fact::last_began_ms).last_began_ms;
+}
+
 // The sighting that says whether and how the episode has ended.
 const fact& last_word(const fact_list& run) {
     const auto is_known = [](const fact& each) { return !each.has_ended(episode_end::unknown); };
-    const auto latest_ms = std::ranges::max(run, {}, &fact::last_began_ms).last_began_ms;
+    const auto latest_ms = latest_begin_ms(run);
     return *std::ranges::max_element(run, {}, [&](const fact& each) {
         // What has ended before another began says nothing about that one.
         const bool counts =
@@ -319,6 +324,7 @@ const fact& last_word(const fact_list& run) {
 std::uint32_t times_of(const fact_list& run) {
     const bool has_own_word = std::ranges::any_of(run, is_own_word);
     std::map<std::uint32_t, std::uint64_t> returns;
+    std::map<std::uint32_t, std::uint64_t> earlier;  // the returns before those that overlap
     std::map<std::uint32_t, const fact*> previous;
     std::uint64_t most = 0;
     for (const auto& each : run) {
@@ -326,7 +332,10 @@ std::uint32_t times_of(const fact_list& run) {
         const fact* const before = std::exchange(previous[teller], &each);
         const bool is_return = before != nullptr && before->has_ended(episode_end::over) &&
                                before->until_ms < each.began_ms;
-        returns[teller] += each.times - 1 + (is_return ? 1 : 0);
+        if (before == nullptr || before->until_ms <= each.began_ms) {
+            earlier[teller] = returns[teller] + (is_return ? 1 : 0);
+        }
+        returns[teller] = std::max(returns[teller], earlier[teller] + each.times - 1);
         if (!has_own_word || is_own_word(each)) {
             most = std::max(most, returns[teller]);
         }
@@ -348,11 +357,11 @@ void place(fact& joined, const fact_list& told) {
     std::erase(joined.others, joined.node);
 }
 
-fact join(const fact_list& run) {
+fact join(const fact_list& run, viewpoint view) {
     const fact last = last_word(run);
     // While it lasts, it is what it is now; but a lost node stays lost for its first reason.
     fact_list told = run;
-    if (last.is_in_force() && last.kind != kind::node_lost) {
+    if (view == viewpoint::now && last.is_in_force() && last.kind != kind::node_lost) {
         std::erase_if(told, [](const fact& each) { return !each.is_in_force(); });
     }
     fact joined = *std::ranges::min_element(told, {}, [](const fact& each) {
@@ -365,7 +374,8 @@ fact join(const fact_list& run) {
     joined.ended_ms = last.ended_ms;
     joined.end = last.end;
     joined.times = times_of(run);
-    joined.last_began_ms = joined.times == 1 ? joined.began_ms : last.last_began_ms;
+    joined.last_began_ms =
+        joined.times == 1 ? joined.began_ms : std::min(latest_begin_ms(run), joined.until_ms);
     if (last.has_ended(episode_end::failed)) {
         joined.detail = last.detail;
     }
@@ -446,7 +456,7 @@ void add_nodes(node_list& nodes, const node_list& more) {
 }
 
 merged_records merge(const std::vector<control::node_record>& records,
-                     const watch::node_names& names, std::int64_t now_ms) {
+                     const watch::node_names& names, std::int64_t now_ms, viewpoint view) {
     auto merged =
         sightings(records, names, std::clamp<std::int64_t>(now_ms, 1, last_time_ms)).result();
     end_with_their_teller(merged.facts);
@@ -466,7 +476,7 @@ merged_records merge(const std::vector<control::node_record>& records,
         }
         rename_networks(run);
         for (const auto& same : runs_by(std::move(run), exactly)) {
-            merged.facts.push_back(join(same));
+            merged.facts.push_back(join(same, view));
         }
     }
     put_fencings_first(merged.facts);

@@ -44,9 +44,12 @@ struct merged_records {
     std::vector<std::string> problems;
 };
 
+// Whom an episode names that has changed its nodes and still lasts.
+enum class viewpoint { all_along, now };
+
 // The `now_ms` of each record is what that node's clock shows at `now_ms`.
 merged_records merge(const std::vector<control::node_record>& records,
-                     const watch::node_names& names, std::int64_t now_ms);
+                     const watch::node_names& names, std::int64_t now_ms, viewpoint view);
 
 // Whether either end may tell it as `node`.
 bool is_between_nodes(kind what);

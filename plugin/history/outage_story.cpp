@@ -106,9 +106,25 @@ class story_writer {
         }
     }
 
-    // What of the action belongs into the summary; may be empty.
+    // Unless the summary tells that as a fault or by a fencing.
+    std::string drop_out_text(const topic& lost) const {
+        const auto is_told = [&](const topic& each) {
+            return has(each.nodes, lost.node) && (each.is_fenced() || each.kind == kind::node_lost);
+        };
+        const auto is_fenced = [&](const topic& each) { return each.is_fenced() && is_told(each); };
+        return std::ranges::any_of(first_, is_told) || is_later_fault(lost) ||
+                       std::ranges::any_of(topics_, is_fenced)
+                   ? ""
+                   : fault_text(lost, names_, tense::past);
+    }
+
+    // What of an action or a change of the membership belongs into the summary; may be empty.
     std::string deed_text(const topic& action) const {
         switch (action.kind) {
+            case kind::node_lost:
+                return drop_out_text(action);
+            case kind::node_left:
+                return who(action) + " left the cluster by a clean stop";
             case kind::relay:
                 return fmt::format("{} {} the clients of {}", neighbour(action),
                                    action.detail.empty() ? "relayed" : "tried to relay",
@@ -138,7 +154,9 @@ class story_writer {
             return {};
         }
         if (has_any(kind::on_ring)) {
-            return "the ring carried the cluster's traffic";
+            const bool has_failed = has_any(kind::node_lost) && !has_any(kind::standby);
+            return has_failed ? "the ring carried the cluster's traffic for a time"
+                              : "the ring carried the cluster's traffic";
         }
         if (has_any(kind::duplicates)) {
             return "the ring made up for it";
@@ -148,17 +166,19 @@ class story_writer {
     }
 
     // Of other kinds or nodes than the first.
+    bool is_later_fault(const topic& each) const {
+        const bool is_first = std::ranges::any_of(first_, [&](const topic& first) {
+            return (first.kind == each.kind || each.kind == kind::node_lost) &&
+                   has(first.nodes, each.node);
+        });
+        return role_of(each.kind) == role::fault && !is_first &&
+               (each.kind != kind::node_lost || (each.is_death() && !is_effect(each, topics_)));
+    }
+
     std::string later_faults_text() const {
         std::vector<topic> later;
-        std::ranges::copy_if(topics_, std::back_inserter(later), [&](const topic& each) {
-            const bool is_first = std::ranges::any_of(first_, [&](const topic& first) {
-                return first.kind == each.kind
-                           ? has(first.nodes, each.node)
-                           : each.kind == kind::node_lost && has(first.nodes, each.node);
-            });
-            return role_of(each.kind) == role::fault && !is_first &&
-                   (each.kind != kind::node_lost || (each.is_death() && !is_effect(each, topics_)));
-        });
+        std::ranges::copy_if(topics_, std::back_inserter(later),
+                             [&](const topic& each) { return is_later_fault(each); });
         return later.empty() ? "" : "then " + faults_text(later, names_, tense::past);
     }
 
@@ -184,7 +204,7 @@ class story_writer {
         }
         add_once(parts, has_acted() ? "" : "diskhb took no action");
         if (!outage_.is_in_force && outage_.is_end_known && !has_any(kind::node_lost) &&
-            !has_any(kind::fencing)) {
+            !has_any(kind::node_left) && !has_any(kind::fencing)) {
             parts.emplace_back("no node left the cluster");
         }
         if (parts.empty()) {
@@ -212,8 +232,8 @@ class story_writer {
                                                        : ", while the host kept running");
         }
         if (lost.reason != reason::kept_out) {
-            return fmt::format("{} dropped out of the cluster, as seen from {}", nodes,
-                               list_text(lost.tellers, names_));
+            return fmt::format("{} dropped out of the cluster, as seen from {}{}", nodes,
+                               list_text(lost.tellers, names_), in_brackets(lost.detail));
         }
         return fmt::format(
             "{} dropped out of the cluster: still running, but joined to {} by neither network nor "
@@ -283,6 +303,8 @@ class story_writer {
                 return links_text(what);
             case kind::quorum_lost:
                 return who(what) + " lost quorum";
+            case kind::node_left:
+                return deed_text(what);
             case kind::on_ring:
                 return fmt::format("the ring took over Corosync's traffic {}", between);
             case kind::duplicates:

@@ -9,7 +9,7 @@ namespace diskhb::history {
 
 control::history_output history_of(const std::vector<control::node_record>& records,
                                    const watch::node_names& names, std::int64_t now_ms) {
-    auto merged = merge(records, names, now_ms);
+    auto merged = merge(records, names, now_ms, viewpoint::all_along);
     control::history_output output;
     output.problems = std::move(merged.problems);
     for (const auto& each : outages_of(std::move(merged.facts))) {

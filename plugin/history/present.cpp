@@ -137,8 +137,13 @@ class present_writer {
         if (what.kind != kind::fencing) {
             add_nodes(story_.nodes, what.others);
         }
+        if (what.kind == kind::ring_closed || what.kind == kind::ring_stands_back) {
+            add_nodes(story_.parted, what.nodes);
+            add_nodes(story_.parted, what.others);
+        }
         if (what.kind == kind::node_lost || what.kind == kind::fencing) {
             add_nodes(story_.away, what.nodes);
+            add_nodes(story_.parted, what.kind == kind::node_lost ? what.others : node_list());
         } else if (what.kind == kind::volume_lost) {
             story_.is_of_volume = true;
         } else if (what.kind != kind::daemon_silent) {
@@ -317,7 +322,7 @@ class present_writer {
 present_story present_of(const std::vector<control::node_record>& records,
                          const watch::node_names& names, const std::vector<std::uint32_t>& unheard,
                          std::int64_t now_ms) {
-    const auto all = outages_of(merge(records, names, now_ms).facts);
+    const auto all = outages_of(merge(records, names, now_ms, viewpoint::now).facts);
     present_writer writer(names, now_ms);
     for (const auto& each : all) {
         if (each.is_in_force || &each == &all.back()) {

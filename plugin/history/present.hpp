@@ -15,7 +15,8 @@ struct present_story {
     std::vector<std::uint32_t> nodes{};  // that it accounts for
     std::vector<std::uint32_t> away{};   // those of them that are lost or fenced
     bool is_of_volume = false;
-    std::string last_outage{};  // in one line; empty if there is none, or it is not over
+    std::vector<std::uint32_t> parted{};  // others whose absence from a membership it explains
+    std::string last_outage{};            // in one line; empty if there is none, or it is not over
 };
 
 // `unheard`: the nodes that do not answer now, ascending.

@@ -86,7 +86,7 @@ std::string loss_text(const topic& lost, const watch::node_names& names) {
         return who + " fell silent on the network and the shared volume";
     }
     return lost.reason == reason::corosync_ended
-               ? fmt::format("Corosync ended on {} without a clean stop", who)
+               ? fmt::format("Corosync crashed or hung on {}", who)
                : who + " dropped out of the cluster";
 }
 

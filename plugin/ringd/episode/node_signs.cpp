@@ -21,6 +21,11 @@ std::optional<episode_time> silence_of(const scene& seen, const peer_sight& peer
     return in_ms(*peer.silent_for);
 }
 
+bool has_fault(const sign_filter& signs) {
+    return signs.was_in_force(
+        episode_time(0), [](const sighting& each) { return each.kind <= episode_kind::node_lost; });
+}
+
 }  // namespace
 
 void node_signs::step(const scene& seen, sign_filter& signs) {
@@ -37,6 +42,7 @@ void node_signs::step(const scene& seen, sign_filter& signs) {
         sign found{.kind = episode_kind::node_lost,
                    .reason = past.lost->reason,
                    .node = peer.node_id,
+                   .detail = past.lost->had_no_daemon ? "its diskhbd had been stopped" : "",
                    .since = past.lost->since};
         if (found.reason == episode_reason::kept_out) {
             found.others = {seen.own_id};
@@ -50,13 +56,18 @@ void node_signs::step(const scene& seen, sign_filter& signs) {
 }
 
 void node_signs::follow_membership(const scene& seen, const peer_sight& peer, history& past,
-                                   const sign_filter& signs) {
+                                   sign_filter& signs) {
     const ring_sight ring = ring_sight_of(seen, peer);
     const bool is_member = seen.is_member(peer.node_id);
     if (is_member || seen.input.members.empty()) {
         past.lost.reset();
     } else if (past.was_member) {
         past.lost = loss_of(seen, peer, past, signs);
+        if (past.lost) {
+            past.lost->had_no_daemon = ring.has_stopped;
+        } else if (has_fault(signs)) {
+            signs.add({.kind = episode_kind::node_left, .node = peer.node_id});
+        }
     } else if (past.lost && past.lost->reason == episode_reason::kept_out) {
         if (const auto silent_for = silence_of(seen, peer); silent_for >= seen.input.rules.token) {
             past.lost = loss{episode_reason::fell_silent, seen.now - *silent_for};
@@ -161,12 +172,9 @@ void node_signs::add_quorum(const scene& seen, sign_filter& signs) {
     const path_input& paths = seen.input.paths;
     had_quorum_ = paths.has_corosync && (had_quorum_ || paths.votes.is_quorate);
     if (had_quorum_ && paths.votes.needed != 0 && !paths.votes.is_quorate) {
-        const auto is_cause = [](const sighting& each) {
-            return each.kind <= episode_kind::node_lost;
-        };
         signs.add({.kind = episode_kind::quorum_lost,
                    .node = seen.own_id,
-                   .is_proven = signs.was_in_force(episode_time(0), is_cause),
+                   .is_proven = has_fault(signs),
                    .hold = sign_filter::linger});
     }
 }

@@ -19,6 +19,7 @@ class node_signs {
     struct loss {
         episode_reason reason = episode_reason::unknown;
         episode_time since{0};
+        bool had_no_daemon = false;
     };
     // The times are the last at which that was seen.
     struct history {
@@ -32,7 +33,7 @@ class node_signs {
     static std::optional<loss> loss_of(const scene& seen, const peer_sight& peer,
                                        const history& past, const sign_filter& signs);
     static void follow_membership(const scene& seen, const peer_sight& peer, history& past,
-                                  const sign_filter& signs);
+                                  sign_filter& signs);
     static void add_silence(const scene& seen, const peer_sight& peer, const history& past,
                             sign_filter& signs);
     void add_own_volume(const scene& seen, sign_filter& signs);

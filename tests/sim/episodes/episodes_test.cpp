@@ -210,6 +210,46 @@ TEST_P(episodes, tell_a_crash_and_a_lost_volume) {
     expect_on_all(volume, {"volume_lost n1: over"}, all_kinds);
 }
 
+TEST(episodes_of_three, date_a_second_failed_nic_from_its_own_fault) {
+    for (const nic_fault fault : {nic_fault::cable, nic_fault::silent}) {
+        episode_world world(3, {shared});
+        world.lans[0].nics[2] = nic_fault::cable;
+        world.pass(25s);
+        const auto began = world.now();
+        world.lans[0].nics[1] = fault;
+        world.pass(25s);
+        for (unsigned node = 1; node <= 3; ++node) {
+            for (const auto& each : world.episodes(node)) {
+                const bool is_second = each.kind == episode_kind::nic_failed && each.node == 1;
+                EXPECT_TRUE(!is_second || each.began_ms >= began.count() - 300) << node;
+            }
+        }
+        EXPECT_THAT(world.told(2), Contains(testing::MatchesRegex("nic_failed .* n1 eth0")));
+    }
+}
+
+TEST_P(episodes, date_nothing_from_probes_that_were_dropped_before) {
+    episode_world world(GetParam(), {shared});
+    world.without_probes = {2};
+    world.pass(30s);
+    const auto began = world.now();
+    world.lans[0].nics[2] = nic_fault::cable;
+    world.pass(10s);
+    for (const auto kind : {episode_kind::nic_failed, episode_kind::links_down}) {
+        EXPECT_GE(first_of(world, 1, kind).began_ms, began.count());
+    }
+}
+
+TEST_P(episodes, tell_a_clean_stop_during_a_fault) {
+    episode_world world(GetParam(), {shared, of_clients});
+    world.lans[1].nics[1] = nic_fault::cable;
+    world.pass(10s);
+    world.stop_corosync(1);
+    world.pass(10s);
+    EXPECT_EQ(first_of(world, 2, episode_kind::node_left).node, 1U);
+    EXPECT_EQ(first_of(world, 2, episode_kind::node_lost).node, 0U);
+}
+
 TEST_P(episodes, tell_nothing_of_planned_work) {
     episode_world world(GetParam(), {shared});
     world.stop_corosync(1);

@@ -238,6 +238,15 @@ TEST_F(protection_test, gives_no_advice_for_a_node_that_the_story_has_fenced) {
     EXPECT_THAT(text(), HasSubstr("also: n4 is not a member"));
 }
 
+TEST_F(protection_test, names_an_absent_node_unless_the_story_explains_that) {
+    picture_.views.erase(5);
+    votes_.members.erase(5);
+    picture_.story = {"the story", true, {5}};
+    EXPECT_THAT(text(), HasSubstr("n5 is not a member"));
+    picture_.story.parted = {5};
+    EXPECT_THAT(text(), Not(HasSubstr("n5 is not a member")));
+}
+
 TEST_F(protection_test, tells_the_same_story_without_quorum_or_corosync) {
     picture_.story = {"the story", true, {1}};
     votes_.is_quorate = false;

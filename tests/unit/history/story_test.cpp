@@ -184,6 +184,43 @@ TEST_F(story_test, tells_a_pulled_cable_with_its_fencing_as_one_outage) {
     }
 }
 
+TEST_F(story_test, has_each_change_of_the_membership_in_the_summary) {
+    unplug(2, 0, 26);
+    tell(2, kind::on_ring, reason::unknown, 1, 1, 5, {2});
+    tell(2, kind::node_lost, reason::unknown, 1, 7, 28).detail = "its diskhbd had been stopped";
+    EXPECT_EQ(only_outage().summary,
+              "n1 had no carrier on eth0; the ring carried the cluster's traffic for a time; n1 "
+              "dropped out of the cluster");
+    EXPECT_THAT(steps(), testing::Contains(HasSubstr("(its diskhbd had been stopped)")));
+
+    records_[2].episodes.pop_back();
+    tell(2, kind::node_left, reason::unknown, 1, 5, 5);
+    EXPECT_THAT(only_outage().summary, testing::EndsWith("; n1 left the cluster by a clean stop"));
+    EXPECT_THAT(present(10).parted, IsEmpty());
+}
+
+TEST_F(story_test, counts_no_time_in_which_a_node_could_not_see_the_links) {
+    unplug(2, 0, 203);
+    auto& links = tell(2, kind::links_down, reason::unknown, 1, 0, 203, {2});
+    links.last_began_ms = ms(200);
+    links.longest_ms = 3000;
+    tell(2, kind::on_ring, reason::unknown, 1, 1, 3, {2});
+    EXPECT_FALSE(only_outage().would_have_split);
+}
+
+TEST_F(story_test, keeps_the_nodes_of_an_earlier_split_while_a_later_one_lasts) {
+    with_nodes(4);
+    for (const std::uint32_t id : {1U, 2U}) {
+        auto& split = tell(1, kind::network_split, reason::unknown, id, 0, 30, {3, 4});
+        split.times = 2;
+        split.last_began_ms = ms(20);
+    }
+    tell(1, kind::network_split, reason::unknown, 4, 31.2, lasts, {1, 2, 3});
+    EXPECT_THAT(only_outage(40).summary,
+                StartsWith("n1, n2, n3 and n4 could not all reach each other on eth0, 3 times"));
+    EXPECT_THAT(line(40), StartsWith("n4 cannot reach the other nodes on eth0"));
+}
+
 TEST_F(story_test, says_the_same_on_both_sides_of_a_closed_ring) {
     play_cable();
     const auto closed = "n1 has no carrier on eth0; the ring to n1 was closed at " + clock_at(2) +
