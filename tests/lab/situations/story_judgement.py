@@ -68,7 +68,8 @@ def _first_lines(situation, story):
 def _outage(situation, story, outage, fenced, control):
     victim = _victim(situation)
     if situation.fault in ("switch", "switch-by-port", "lun"):
-        is_right = sorted(outage["nodes"]) == _all_nodes(situation)
+        # An outage names the nodes with which it has begun.
+        is_right = sorted(outage["nodes"]) == _all_nodes(situation) or situation.before == "blip" and outage["nodes"] == [victim]
     else:
         is_right = outage["nodes"] == [victim] if _can_be_blamed(situation) else victim in outage["nodes"]
     if not is_right:
