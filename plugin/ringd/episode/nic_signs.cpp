@@ -19,6 +19,7 @@ struct nic_company {
     unsigned best_percent = 0;
     bool has_better_nic = false;  // the same node, in a mesh
     bool has_named_nic = false;   // likewise
+    bool is_named_elsewhere = false;
 };
 
 nic_company company_of(const scene& seen, const nic_sight& nic) {
@@ -36,6 +37,7 @@ nic_company company_of(const scene& seen, const nic_sight& nic) {
         if (other.network != nic.network) {
             continue;
         }
+        found.is_named_elsewhere |= other.node_id != nic.node_id && !other.name.empty();
         if (other.node_id == nic.node_id) {
             found.has_better_nic |= other.view.state > nic.view.state;
             found.has_named_nic |= !other.name.empty();
@@ -93,6 +95,8 @@ sign judge_nic(const scene& seen, const nic_sight& nic, const nic_company& compa
     sign found{.kind = episode_kind::nic_failed, .node = nic.node_id, .network = nic.name};
     if (nic.lacks_address) {
         found.reason = episode_reason::address_lost;
+        // An old corosync.conf can have the link of a former ring, which no node has.
+        found.is_proven = !nic.name.empty() || company.is_named_elsewhere;
         found.hold = 500ms;
     } else if (nic.view.state == network_state::no_carrier) {
         judge_carrier(seen, nic, found);
