@@ -58,7 +58,10 @@ std::size_t break_of(const std::string& line, std::size_t width, std::size_t ind
             return at + 1;
         }
     }
-    const auto space = line.rfind(' ', end);
+    auto space = line.rfind(' ', end);
+    if (space != std::string::npos && space != 0 && line.compare(space, 2, " %") == 0) {
+        space = line.rfind(' ', space - 1);  // it stays with its number
+    }
     return space != std::string::npos && space > indent ? space : end;
 }
 

@@ -66,6 +66,7 @@ TEST(folded, breaks_between_clauses_or_words_and_indents) {
     EXPECT_EQ(folded("  one two three four\n", 15), "  one two three\n      four\n");
     EXPECT_EQ(folded("\x1b[1mabcd\x1b[0m\n", 4), "\x1b[1mabcd\x1b[0m\n");
     EXPECT_EQ(folded("abcd", 0), "abcd");
+    EXPECT_EQ(folded("it loses over 25 %\n", 17), "it loses over\n    25 %\n");
 }
 
 TEST(folded, drops_only_spaces_at_any_width) {
