@@ -29,7 +29,8 @@ std::string history_text(const control::history_output& output) {
         output.outages.empty()
             ? "No outage is on record.\n"
             : "The ring is Corosync's spare link through the shared volume. Where diskhb closes "
-              "it, the cluster fails over as it would without diskhb.\n");
+              "it, Corosync cannot use it, so a fault that lasts ends in a failover, as without "
+              "diskhb.\n");
     if (!output.silent.empty()) {
         paragraphs.back() += fmt::format(
             "No record from {}: down, cut off, or without a diskhb-watch of version 0.6.0 or "

@@ -153,7 +153,10 @@ class story_writer {
             !has_any(role::carrier)) {
             return {};
         }
-        if (has_any(kind::on_ring)) {
+        // On a faulty network, knet loses its links for moments.
+        const bool is_only_faulty = has_any(kind::duplicates) && !first_.empty() &&
+                                    first_.front().kind == kind::network_faulty;
+        if (has_any(kind::on_ring) && !is_only_faulty) {
             const bool has_failed = has_any(kind::node_lost) && !has_any(kind::standby);
             return has_failed ? "the ring carried the cluster's traffic for a time"
                               : "the ring carried the cluster's traffic";
@@ -190,11 +193,23 @@ class story_writer {
                });
     }
 
+    // The length of the outage, which stands before it, would be taken for that of the fault.
+    std::string first_extent_text() const {
+        constexpr std::int64_t clearly_longer_ms = 10'000;
+        const topic& first = first_.front();
+        if (first.times > 1) {
+            return "," + times_text(first);
+        }
+        const bool is_shorter = first_.size() == 1 && first.kind != kind::node_lost &&
+                                first.has_ended(control::episode_end::over) &&
+                                outage_.until_ms - first.until_ms >= clearly_longer_ms;
+        return is_shorter ? " for " + length_text(first.until_ms - first.began_ms) : "";
+    }
+
     std::string summary() const {
         std::vector<std::string> parts;
         if (!first_.empty()) {
-            parts.push_back(faults_text(first_, names_, tense::past) +
-                            (first_.front().times > 1 ? "," + times_text(first_.front()) : ""));
+            parts.push_back(faults_text(first_, names_, tense::past) + first_extent_text());
         }
         add_once(parts, later_faults_text());
         add_once(parts, is_false_alarm() ? "no fault was found" : "");
@@ -205,7 +220,9 @@ class story_writer {
         add_once(parts, has_acted() ? "" : "diskhb took no action");
         if (!outage_.is_in_force && outage_.is_end_known && !has_any(kind::node_lost) &&
             !has_any(kind::node_left) && !has_any(kind::fencing)) {
-            parts.emplace_back("no node left the cluster");
+            parts.emplace_back(has_any(kind::ring_closed) && !first_.empty()
+                                   ? "the fault ended in time, so no node left the cluster"
+                                   : "no node left the cluster");
         }
         if (parts.empty()) {
             parts.push_back(begin_text(topics_.front()));
@@ -236,15 +253,16 @@ class story_writer {
                                list_text(lost.tellers, names_), in_brackets(lost.detail));
         }
         return fmt::format(
-            "{} dropped out of the cluster: still running, but joined to {} by neither network nor "
-            "ring",
-            nodes, lost.others.empty() ? "the others" : list_text(lost.others, names_));
+            "{} dropped out of the cluster: still running, but without a network to {}, and {}",
+            nodes, lost.others.empty() ? "the others" : list_text(lost.others, names_),
+            has_any(kind::ring_closed) ? "diskhb had closed the ring" : "without the ring");
     }
 
     std::string fault_step(const topic& fault) const {
         const auto text = fault_text(fault, names_, tense::past);
         if (fault.kind == kind::network_split) {
-            return text + ", although they ran; nothing showed whose NIC or cable was at fault";
+            return text +
+                   ", although the nodes were up; nothing showed whose NIC or cable was at fault";
         }
         return fault.kind == kind::daemon_silent
                    ? text +
@@ -274,7 +292,7 @@ class story_writer {
         if (fencing.reason != reason::not_ours) {
             return fmt::format("the fencing of {} began", who(fencing));
         }
-        return fmt::format("{}, not diskhb, asked to have {} fenced",
+        return fmt::format("{} asked to have {} fenced",
                            asked.detail.empty() ? "Pacemaker or an administrator" : asked.detail,
                            who(fencing));
     }
@@ -354,7 +372,7 @@ class story_writer {
                 return fmt::format("{} worked again on {}{}", network, who(what), last);
             case kind::network_split:
             case kind::network_faulty:
-                return fmt::format("{} was sound again {}", network, between_text(what, names_));
+                return fmt::format("{} worked again {}", network, between_text(what, names_));
             case kind::volume_lost:
                 return fmt::format("the shared volume worked again on {}{}", who(what), last);
             case kind::daemon_silent:
@@ -378,11 +396,15 @@ class story_writer {
     // For what has no step for its end, or more than one begin.
     std::string extent_text(const topic& what) const {
         if (what.times > 1) {
-            return fmt::format(
-                "; {} times until {}{}", what.times, clock_text(what.last_began_ms, what.began_ms),
-                what.kind == kind::fencing ? "" : ", for up to " + length_text(what.at_most_ms));
+            return fmt::format("; {} times, the last from {}{}", what.times,
+                               clock_text(what.last_began_ms, what.began_ms),
+                               what.kind == kind::fencing
+                                   ? ""
+                                   : ", each for up to " + length_text(what.at_most_ms));
         }
-        const bool has_length = role_of(what.kind) == role::carrier || what.kind == kind::relay;
+        const bool has_length = role_of(what.kind) == role::carrier || what.kind == kind::relay ||
+                                (what.kind == kind::links_down && outlasted_ == nullptr &&
+                                 what.has_ended(control::episode_end::over));
         return has_length && !what.is_in_force() && what.at_most_ms > 0
                    ? "; that lasted " + length_text(what.at_most_ms)
                    : "";
@@ -394,8 +416,11 @@ class story_writer {
             return "diskhb took no action: the ring cannot keep a node whose Corosync is silent";
         }
         if (has_any(kind::volume_lost) || has_any(kind::daemon_silent)) {
-            return "diskhb took no action: the ring needs diskhbd and the shared volume on both "
-                   "ends, so Corosync had only its network";
+            return fmt::format(
+                "diskhb took no action: the ring needs {} on both ends, so Corosync had only its "
+                "network",
+                has_any(kind::daemon_silent) ? "diskhbd and the shared volume"
+                                             : "the shared volume");
         }
         return first == kind::unknown || has_any(kind::links_down) || has_any(kind::node_lost) ||
                        has_any(kind::fencing)

@@ -165,8 +165,9 @@ TEST_F(story_test, tells_a_pulled_cable_with_its_fencing_as_one_outage) {
         with_nodes(count);
         play_cable();
         const auto told = only_outage();
-        EXPECT_EQ(told.summary,
-                  "n1 had no carrier on eth0; diskhb closed the ring to n1; n1 was fenced");
+        EXPECT_EQ(
+            told.summary,
+            "n1 had no carrier on eth0 for 25 s; diskhb closed the ring to n1; n1 was fenced");
         EXPECT_THAT(told.nodes, ElementsAre("n1"));
         EXPECT_THAT(told.networks, ElementsAre("eth0"));
         EXPECT_THAT(told.fenced, ElementsAre("n1"));
@@ -178,7 +179,7 @@ TEST_F(story_test, tells_a_pulled_cable_with_its_fencing_as_one_outage) {
             ElementsAre("n1 had no carrier on eth0", StartsWith("Corosync lost its own network"),
                         "diskhb closed the ring to n1, because its clients could not reach it",
                         StartsWith("n1 dropped out of the cluster"),
-                        "Pacemaker, not diskhb, asked to have n1 fenced", "n2 fenced n1",
+                        "Pacemaker asked to have n1 fenced", "n2 fenced n1",
                         "eth0 worked again on n1", "n1 rejoined the cluster",
                         "diskhb opened the ring to n1 again", "the outage was over"));
     }
@@ -243,7 +244,8 @@ TEST_F(story_test, names_the_fault_only_while_it_lasts_or_the_fenced_node_is_awa
                             "so the ring opens in 12 s");
     EXPECT_EQ(present(43).last_outage, "");
     EXPECT_EQ(line(56), "");
-    EXPECT_THAT(present(56).last_outage, HasSubstr(", for 55 s: n1 had no carrier on eth0; "));
+    EXPECT_THAT(present(56).last_outage,
+                HasSubstr(", for 55 s: n1 had no carrier on eth0 for 25 s; "));
 }
 
 TEST_F(story_test, takes_a_later_death_for_another_outage) {
@@ -354,7 +356,8 @@ TEST_F(story_test, names_all_nodes_that_lose_the_volume_and_a_later_fault) {
     EXPECT_EQ(line(5), "all nodes have no access to the shared volume; check the storage");
     EXPECT_FALSE(present(5).is_of_network);
     unplug(1, 19, 30);
-    EXPECT_THAT(only_outage().summary, HasSubstr("volume; then n1 had no carrier on eth0;"));
+    EXPECT_THAT(only_outage().summary,
+                HasSubstr("volume for 20 s; then n1 had no carrier on eth0;"));
 }
 
 TEST_F(story_test, keeps_each_interface_that_a_neighbour_in_a_mesh_knows) {
