@@ -51,13 +51,11 @@ SETTINGS = {
 }
 BOUND_SERVER = ("import socket, time; s = socket.socket(); s.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, b'eth0'); "
                 "s.listen(); time.sleep(60)")
-# The last one lasts until the repair.
 LEFT_OUT = (
     ("smaller MTU", "n2", "ip link set eth0 mtu 1400", "ip link set eth0 mtu 1500"),
     ("bound to the interface", "n1", f'python3 -c "{BOUND_SERVER}" >/dev/null 2>&1 & echo $! >/run/bound', "kill $(cat /run/bound)"),
     ("another interface", "n1", "ip link add mv up link eth0 type macvlan; ip address add 10.99.0.100/24 dev mv", "ip link delete mv"),
     ("loopback", "n1", "ip address add 198.51.100.1 dev lo", "ip address delete 198.51.100.1/32 dev lo"),
-    ("another node asks", "n2", f"ping -c 3 -w 3 {FLOATING[1]} || :", ":"),
 )
 FIREWALLS = {
     "nftables": ("""nft 'table inet shut { chain in { type filter hook input priority 0; iifname { eth0, eth1 } tcp dport 7007 drop; }; }'""",
@@ -225,6 +223,9 @@ def left_out(lab, report):
         expect(words)
         wait_status(second, f"n2 tries to relay its clients, but .*{words}")
         lab.node(node).run(["sh", "-ec", undo])
+    report.step("another node is a client by IPv6, which peers carries too")
+    report.check("3 received" in output(second, "ping", "-c", "3", "-w", "6", FLOATING[1]), "n2 does not reach the floating address")
+    expect("")
     first.run(["ip", "route", "add", "default", "via", "10.77.0.253", "table", "100"])
     expect("several routing tables")
 
