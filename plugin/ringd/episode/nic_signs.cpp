@@ -95,8 +95,6 @@ sign judge_nic(const scene& seen, const nic_sight& nic, const nic_company& compa
     sign found{.kind = episode_kind::nic_failed, .node = nic.node_id, .network = nic.name};
     if (nic.lacks_address) {
         found.reason = episode_reason::address_lost;
-        // An old corosync.conf can have the link of a former ring, which no node has.
-        found.is_proven = !nic.name.empty() || company.is_named_elsewhere;
         found.hold = 500ms;
     } else if (nic.view.state == network_state::no_carrier) {
         judge_carrier(seen, nic, found);
@@ -104,6 +102,8 @@ sign judge_nic(const scene& seen, const nic_sight& nic, const nic_company& compa
         judge_witnesses(nic, company, found);
         found.is_proven &= !seen.input.paths.is_drill;
     }
+    // An old corosync.conf can have the link of a former ring, for which no node has an interface.
+    found.is_proven &= !nic.name.empty() || company.is_named_elsewhere;
     if (company.has_ways) {
         found.since =
             seen.not_before_start(seen.now - company.silent_for, {nic.node_id, seen.own_id});
