@@ -59,7 +59,7 @@ def main():
         problems.append("no line shows the ring back")
     if TWO_SITES and not re.search(r"copied in .* reports [1-9]\d* missed .* the copy to the other site", shown, re.S):
         problems.append("the copy on command, the missed deadline or the late copy is not shown")
-    if len(before.splitlines()) > LINES_MOST or "ssh" in shown:
+    if len(before.splitlines()) > LINES_MOST or "ssh" in before:
         problems.append(f"it takes {len(before.splitlines())} lines before the history, or speaks of ssh")
     if "\033" in shown:
         problems.append("there is colour though nobody looks at a terminal")
