@@ -5,6 +5,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include "base/thread_name.hpp"
 #include "channel/session_driver.hpp"
 
 namespace diskhb::channels {
@@ -101,7 +102,10 @@ channel_host::implementation::implementation(channel_host_options options)
     for (std::size_t i = 0; i < acceptors_.size(); ++i) {
         accept(static_cast<path>(i));
     }
-    thread_ = std::thread([this] { context_.run(); });
+    thread_ = std::thread([this] {
+        name_this_thread("dhb-channel");
+        context_.run();
+    });
 }
 
 channel_host::implementation::~implementation() {

@@ -9,6 +9,8 @@
 #include <thread>
 #include <utility>
 
+#include "base/thread_name.hpp"
+
 namespace diskhb::corosync {
 
 namespace {
@@ -72,6 +74,7 @@ maintenance_announcement::maintenance_announcement() {
     std::promise<void> promise;
     joined_ = promise.get_future();
     std::thread([is_over = is_over_, joined = std::move(promise)]() mutable {
+        name_this_thread("dhb-maintenance");
         maintenance_group group;
         bool is_reported = false;
         while (!*is_over) {

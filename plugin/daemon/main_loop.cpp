@@ -3,9 +3,12 @@
 
 #include <spdlog/logger.h>
 
+#include <boost/asio/post.hpp>
 #include <csignal>
+#include <latch>
 #include <utility>
 
+#include "base/thread_name.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/daemon/process.hpp"
 
@@ -20,6 +23,18 @@ void repeat(boost::asio::io_context& loop, std::chrono::steady_clock::duration i
         action();
         repeat(loop, interval, action);
     });
+}
+
+void name_threads(boost::asio::thread_pool& pool, std::size_t count, const char* name) {
+    // Each waits for the others, so that no thread takes two of these.
+    const auto named = std::make_shared<std::latch>(count);
+    for (std::size_t index = 0; index < count; ++index) {
+        boost::asio::post(pool, [named, name] {
+            name_this_thread(name);
+            named->arrive_and_wait();
+        });
+    }
+    named->wait();
 }
 
 void feed_watchdog(boost::asio::io_context& loop) {

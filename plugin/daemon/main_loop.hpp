@@ -8,6 +8,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/asio/thread_pool.hpp>
 #include <chrono>
 #include <functional>
 
@@ -28,6 +29,9 @@ void run_after(boost::asio::steady_timer& timer, std::chrono::steady_clock::dura
 // Calls `action` periodically, first after one `interval`, until the loop is stopped.
 void repeat(boost::asio::io_context& loop, std::chrono::steady_clock::duration interval,
             std::function<void()> action);
+
+// Call before the pool has other work. `count` must be the number of its threads.
+void name_threads(boost::asio::thread_pool& pool, std::size_t count, const char* name);
 
 // Periodically notifies systemd's watchdog from the loop, if the watchdog is enabled.
 void feed_watchdog(boost::asio::io_context& loop);

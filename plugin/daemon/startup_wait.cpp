@@ -13,6 +13,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/thread_name.hpp"
 #include "plugin/corosync/maintenance_group.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/control_server.hpp"
@@ -173,6 +174,7 @@ class startup_loop {
             state_->is_running = true;
         }
         std::thread([this, attempt = attempt_, state = state_] {
+            name_this_thread("dhb-start");
             auto ended = run_attempt(attempt);
             const std::lock_guard guard(state->lock);
             state->is_running = false;

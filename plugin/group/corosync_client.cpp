@@ -11,6 +11,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/thread_name.hpp"
 #include "plugin/corosync/cfg.hpp"
 #include "plugin/corosync/maintenance_group.hpp"
 #include "plugin/corosync/quorum.hpp"
@@ -60,6 +61,7 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
         std::promise<void> ended;
         ended_ = ended.get_future();
         std::thread([self = shared_from_this(), promise = std::move(ended)]() mutable {
+            name_this_thread("dhb-corosync");
             self->context_.run();
             self->close();
             promise.set_value_at_thread_exit();

@@ -11,6 +11,7 @@
 #include <memory>
 #include <thread>
 
+#include "base/thread_name.hpp"
 #include "plugin/corosync/cmap.hpp"
 #include "plugin/corosync/quorum.hpp"
 #include "plugin/corosync/votequorum.hpp"
@@ -29,7 +30,10 @@ Answer ask_in_time(std::function<result<Answer>()> query) {
     // hangs.
     auto promise = std::make_shared<std::promise<result<Answer>>>();
     auto answer = promise->get_future();
-    std::thread([promise, query] { promise->set_value(query()); }).detach();
+    std::thread([promise, query] {
+        name_this_thread("dhb-question");
+        promise->set_value(query());
+    }).detach();
     if (answer.wait_for(corosync_timeout) != std::future_status::ready) {
         throw setup_error(exit_no_daemon, fmt::format("Corosync has not responded for {} s",
                                                       corosync_timeout.count()));

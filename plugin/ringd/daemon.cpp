@@ -156,6 +156,7 @@ void ring_daemon::run() {
     // The setup had to wait for the kernel. But the rings need no netlink request to carry packets,
     // so from now on, systemd's watchdog must not end the daemon while the kernel does not answer.
     kernel_.limit_waiting(netlink_request_wait, netlink_total_wait);
+    daemon::name_threads(ping_threads_, ping_thread_count, "dhb-requests");
     make_relay();
     for (auto& ring : rings_) {
         ring->start();

@@ -9,6 +9,7 @@
 
 #include "base/assert.hpp"
 #include "base/latency.hpp"
+#include "base/thread_name.hpp"
 #include "plugin/quorumd/volume/disk_volume.hpp"
 
 namespace diskhb::quorumd {
@@ -117,6 +118,7 @@ class disk_thread::worker {
 };
 
 void disk_thread::worker::run() {
+    name_this_thread("dhb-disk");
     pending_since_ns_.store(clock_->now_ns());
     volume_.open();
     pending_since_ns_.store(0);

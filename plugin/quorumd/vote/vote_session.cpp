@@ -9,6 +9,7 @@
 #include <cstring>
 #include <utility>
 
+#include "base/thread_name.hpp"
 #include "plugin/quorumd/lease/withdrawal.hpp"
 #include "plugin/quorumd/vote/settings_watch.hpp"
 
@@ -336,6 +337,7 @@ error_code vote_session::send(std::span<const std::byte> message) {
 error_code vote_session::join_group() {
     if (!joining_.valid()) {
         joining_ = std::async(std::launch::async, [this] {
+            name_this_thread("dhb-join");
             const error_code error = cpg_.connect();
             return error ? error : cpg_.ask_to_join(marker_group);
         });

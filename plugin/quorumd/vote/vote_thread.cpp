@@ -14,6 +14,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/thread_name.hpp"
 #include "plugin/corosync/client_thread.hpp"
 #include "plugin/corosync/process_id.hpp"
 #include "plugin/daemon/main_loop.hpp"
@@ -222,8 +223,14 @@ vote_thread::worker::worker(vote_thread_options options, std::shared_ptr<const c
 void vote_thread::worker::start() {
     has_ended_ = false;
     is_watching_ = true;
-    corosync::start_client_thread([self = shared_from_this()] { self->run_second(); }).detach();
-    thread_ = corosync::start_client_thread([self = shared_from_this()] { self->run(); });
+    corosync::start_client_thread([self = shared_from_this()] {
+        name_this_thread("dhb-vote-2");
+        self->run_second();
+    }).detach();
+    thread_ = corosync::start_client_thread([self = shared_from_this()] {
+        name_this_thread("dhb-vote");
+        self->run();
+    });
 }
 
 void vote_thread::worker::follow(const vote_order& order) {

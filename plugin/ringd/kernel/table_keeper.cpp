@@ -17,6 +17,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/thread_name.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/net/interface_name.hpp"
 #include "plugin/ringd/kernel/netfilter_socket.hpp"
@@ -81,6 +82,7 @@ class table_keeper::worker {
     explicit worker(std::string name) : name_(std::move(name)) {}
 
     void run() {
+        name_this_thread(("nft:" + name_.substr(name_.find('_') + 1, 11)).c_str());
         while (const auto now = take()) {
             if (now->table.chains.empty()) {
                 remove();

@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "base/content_of.hpp"
+#include "base/thread_name.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/daemon/control_reply.hpp"
@@ -73,6 +74,7 @@ void manager_watch::start() {
     word_ = state_->should_unit_run ? rules::manager_state::pacemaker_busy : word_;
     word_at_ = clock::now();
     std::thread([shared = std::weak_ptr(state_)] {
+        name_this_thread("dhb-manager");
         // The unit needs some seconds after a start of Pacemaker.
         constexpr unsigned unit_starts_s = 20;
         unsigned pacemaker_s = unit_starts_s;

@@ -68,10 +68,10 @@ class subnet_watch {
     std::map<std::string, bool> guessed_;
     std::map<net::ip_address, std::string> interfaces_;  // of our addresses, as last seen
 
-    background_job<subnet_scope> scope_job_;
+    background_job<subnet_scope> scope_job_{"dhb-subnets"};
     std::optional<subnet_scope> scope_;
     unsigned scope_due_in_ = 0;
-    background_job<filter_verdicts> filter_job_;
+    background_job<filter_verdicts> filter_job_{"dhb-filters"};
     filter_verdicts filters_;
     std::vector<peer_path> surveyed_;
     unsigned filters_age_;

@@ -3,6 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "base/thread_name.hpp"
+#include "plugin/daemon/main_loop.hpp"
 #include "plugin/host/relay_scope.hpp"
 #include "plugin/ringd/sense/client_evidence.hpp"
 
@@ -44,6 +46,7 @@ relay_service::relay_service(boost::asio::io_context& loop, running_ring& ring, 
       cut_(link_, others.inlet),
       journal_(others.log),
       inbox_(loop, relay_messages_most, std::bind_front(&relay_service::on_message, this)) {
+    daemon::name_threads(slow_, 1, "dhb-lent-ports");
     ring.set_relay(std::bind_front(&cut_ports::send, &cut_),
                    std::bind_front(&relay_service::on_datagram, this));
 }
@@ -136,6 +139,7 @@ void relay_service::follow_volumes() {
     // An attribute of a storage session can block while the session recovers.
     std::thread([result = std::move(result), known = to_volumes_,
                  volumes = volume_paths(link_.ring.config().roles)]() mutable {
+        name_this_thread("dhb-san-ways");
         try {
             net::netlink kernel;
             known = daemon::interfaces_to(volumes, kernel);

@@ -106,7 +106,6 @@ void decision_store::step(time now) {
     name_ = waiting_.front().name;
     began_ = now;
     job_.start([folder = folder_, next = std::move(waiting_.front())] {
-        (void)pthread_setname_np(pthread_self(), "dhb-decisions");
         return write_decision(folder, next.kind, next.name, next.content);
     });
     waiting_.pop_front();

@@ -51,7 +51,7 @@ class decision_store {
     std::string folder_;
     std::map<decision_kind, save_pace> paces_;
     std::deque<order> waiting_;
-    background_job<std::error_code> job_;
+    background_job<std::error_code> job_{"dhb-decisions"};
     std::string name_;  // of the file that the job writes
     time began_{0};
     bool has_complained_ = false;  // since the last success

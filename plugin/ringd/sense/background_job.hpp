@@ -12,6 +12,8 @@
 #include <optional>
 #include <thread>
 
+#include "base/thread_name.hpp"
+
 namespace diskhb::ringd {
 
 // A job never has real-time priority.
@@ -20,7 +22,8 @@ enum class job_niceness { ordinary, of_daemon };
 template <class Result>
 class background_job {
   public:
-    explicit background_job(job_niceness niceness = job_niceness::ordinary) : niceness_(niceness) {}
+    explicit background_job(const char* thread_name, job_niceness niceness = job_niceness::ordinary)
+        : name_(thread_name), niceness_(niceness) {}
 
     bool is_running() const noexcept { return result_.valid(); }
 
@@ -29,7 +32,8 @@ class background_job {
         std::packaged_task<Result()> task(std::move(work));
         result_ = task.get_future();
         try {
-            std::thread([task = std::move(task), niceness = niceness_]() mutable {
+            std::thread([task = std::move(task), name = name_, niceness = niceness_]() mutable {
+                name_this_thread(name);
                 // It must not take the processor from the cluster.
                 const sched_param ordinary{};
                 (void)pthread_setschedparam(pthread_self(), SCHED_OTHER, &ordinary);
@@ -56,6 +60,7 @@ class background_job {
     }
 
   private:
+    const char* name_;
     job_niceness niceness_;
     std::future<Result> result_;
 };

@@ -36,7 +36,7 @@ class host_reader {
 
     net::netlink& kernel_;
     reading_plan plan_;
-    background_job<whole_reading> job_{job_niceness::of_daemon};
+    background_job<whole_reading> job_{"dhb-host", job_niceness::of_daemon};
     net::host_network latest_;
     std::shared_ptr<const net::host_network> tables_;
     std::set<std::pair<int, net::mac_address>> looked_up_;  // since the last whole reading

@@ -12,6 +12,7 @@
 #include <thread>
 #include <utility>
 
+#include "base/thread_name.hpp"
 #include "plugin/corosync/cfg.hpp"
 #include "plugin/corosync/client_thread.hpp"
 #include "plugin/corosync/votequorum.hpp"
@@ -195,6 +196,7 @@ class link_monitor::exchange : public std::enable_shared_from_this<exchange> {
     void start_thread() {
         try {
             corosync::start_client_thread([self = shared_from_this(), turn = turn_ + 1] {
+                name_this_thread("dhb-links");
                 self->run(turn);
             }).detach();
         } catch (const std::system_error&) {
