@@ -12,8 +12,11 @@ constexpr std::uint64_t empty_poll_price_ns(std::uint64_t nodes, std::uint64_t r
     // The storage feels the sum of all nodes. But a frame that passes all of them in turn waits at
     // each, so the price has a limit.
     const auto shared_ns = std::clamp<std::uint64_t>(nodes * 250'000, 750'000, 2'000'000);
-    // A volume that slows down is left to the writes and to the quorum disk.
-    return std::max(shared_ns, 3 * read_ns);
+    // A sound volume is read without a pause. One that slows down is left to the writes and to the
+    // quorum disk.
+    constexpr std::uint64_t sound_ns = 1'500'000;
+    const std::uint64_t slower_ns = read_ns - std::min(read_ns, sound_ns);
+    return std::max(shared_ns, std::min(read_ns + 4 * slower_ns, 3 * read_ns));
 }
 
 }  // namespace diskhb
