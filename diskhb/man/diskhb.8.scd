@@ -773,7 +773,8 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _security.m
 		Kills the program and all its child processes after _SECONDS_. Default 10.
 
 	*--interval* _MS_
-		Interval between two checks of Corosync's links, 20 to 400. Default 100.
+		Interval between two checks of Corosync's links, 20 to 400. Default 100. With *--serve*, it is four times as long, but
+		at most 400, while all links are up and diskhbd, which notices a fault before knet, reports none.
 
 	*--serve*
 		Keeps this node's record of outages, and joins the process group _diskhb_: answers *status*, *check* and *history*,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/group/cluster_session.hpp"
 
+#include <algorithm>
 #include <csignal>
 #include <utility>
 
@@ -58,6 +59,7 @@ void cluster_session::run() {
         call.on_group = [this](const auto& members) { agent_->on_group(members); };
         call.on_message = [this](const auto& from, auto message, auto delivered) {
             agent_->on_message(from, message, delivered);
+            set_pace();
         };
     }
     client_.emplace(loop_, how, std::move(call));
@@ -123,6 +125,19 @@ void cluster_session::take(const watch::interconnect_input& input) {
     }
     if (agent_) {
         agent_->on_events(events);
+    }
+    set_pace();
+}
+
+void cluster_session::set_pace() {
+    const bool is_whole = state().corosync == watch::corosync_state::running &&
+                          std::ranges::all_of(state().others, [](const watch::node_view& node) {
+                              return !node.is_member || (node.on_network && node.on_ring);
+                          });
+    const bool has_drill = agent_ && agent_->participant().is_active();
+    if (client_) {
+        client_->set_resting(is_whole && !has_drill && handlers_.is_covered &&
+                             handlers_.is_covered());
     }
 }
 

@@ -37,6 +37,9 @@ class cluster_session {
         std::function<void(const watch::interconnect_event&)> on_event;
         std::function<void()> on_tick;    // every tick_interval
         std::function<void()> on_signal;  // SIGTERM or SIGINT; if unset, the signal stops the loop
+        // Whether something else would announce a fault before knet finds it. If it has changed,
+        // call set_pace().
+        std::function<bool()> is_covered;
         group_agent::handlers group;
     };
     static constexpr std::chrono::milliseconds tick_interval{250};
@@ -50,6 +53,7 @@ class cluster_session {
     // refuses the connection.
     void run();
     void stop() { loop_.stop(); }
+    void set_pace();
 
     boost::asio::io_context& loop() noexcept { return loop_; }
     const watch::interconnect_state& state() const noexcept { return machine_.state(); }

@@ -91,6 +91,16 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
         return true;
     }
 
+    void set_resting(bool is_resting) {
+        if (is_resting_.exchange(is_resting) && !is_resting) {
+            asio::post(context_, [this] {
+                if (is_polling_) {
+                    poll();
+                }
+            });
+        }
+    }
+
   private:
     std::function<void(const corosync::error_code&)> lost() {
         // Post give_up() instead of calling it directly, because give_up() closes the connection
@@ -187,6 +197,7 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
         if (!is_connected_) {
             return;
         }
+        is_polling_ = true;
         auto report = corosync::read_link_states(links_, node_ids_, [this] { on_sign_of_life(); });
         if (report) {
             // Ask only if it matters, so that the report of a lost network does not wait.
@@ -199,7 +210,8 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
             give_up(report.error());
             return;
         }
-        after(timer_, how_.poll_interval, [this] { poll(); });
+        const auto rest = std::min(4 * how_.poll_interval, resting_interval_most);
+        after(timer_, is_resting_ ? rest : how_.poll_interval, [this] { poll(); });
     }
 
     void send_unsent() {
@@ -215,7 +227,7 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
     }
 
     void give_up(const corosync::error_code& error) {
-        is_connected_ = false;
+        is_connected_ = is_polling_ = false;
         close();
         waiting_ -= unsent_.size();
         unsent_.clear();
@@ -310,6 +322,8 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
     corosync::cpg group_;
     corosync::maintenance_group maintenance_;
     bool is_connected_ = false;
+    bool is_polling_ = false;
+    std::atomic<bool> is_resting_ = false;
     std::vector<std::uint32_t> node_ids_;
     std::chrono::steady_clock::time_point sign_of_life_at_{};
     std::deque<std::vector<std::byte>> unsent_;
@@ -323,6 +337,8 @@ corosync_client::corosync_client(asio::io_context& loop, const options& how, han
 }
 
 corosync_client::~corosync_client() { worker_->stop(); }
+
+void corosync_client::set_resting(bool is_resting) { worker_->set_resting(is_resting); }
 
 bool corosync_client::send(std::vector<std::byte> message) {
     return worker_->send(std::move(message));

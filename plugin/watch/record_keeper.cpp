@@ -113,6 +113,8 @@ void record_keeper::take(const std::string& reply) {
         pause_ = std::clamp<clock::duration>(2 * pause_, ask_again_first, ask_again_longest);
         ask_at_ = now + pause_;
     }
+    is_calm_ = told && std::ranges::none_of(told->episodes, &control::episode::is_in_force);
+    handlers_.on_answer();
     tick();
 }
 

@@ -15,6 +15,7 @@ class record_keeper {
     struct handlers {
         std::function<void(const action_news&)> on_news;
         std::function<void(const std::string&)> on_problem;  // of the file, each once
+        std::function<void()> on_answer;                     // is_calm() may have changed
     };
 
     // `socket`: diskhbd's. With an empty `folder`, nothing is loaded or saved. The keeper must
@@ -30,6 +31,8 @@ class record_keeper {
     void finish();
 
     control::node_record record(const record_span& span);
+    // Whether diskhbd sees nothing amiss, and will say so when it does.
+    bool is_calm() const noexcept { return is_calm_; }
 
   private:
     using clock = record_store::clock;
@@ -52,6 +55,7 @@ class record_keeper {
     std::optional<clock::time_point> ask_at_ = started_;  // unset while a request is under way
     clock::duration pause_{};                             // after a failure
     bool is_first_reply_ = true;
+    bool is_calm_ = false;
 };
 
 }  // namespace diskhb::watch

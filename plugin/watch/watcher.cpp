@@ -71,7 +71,7 @@ class watcher {
                 session_.loop(), command.socket, command.serve ? state_folder : "",
                 watch::record_keeper::handlers{
                     [this](const auto& news) { report(watch::event_of(news, session_.names())); },
-                    print_problem});
+                    print_problem, [this] { session_.set_pace(); }});
         }
         if (!command.hook.empty()) {
             hook_.emplace(session_.loop(), command.hook,
@@ -120,6 +120,11 @@ class watcher {
         };
         if (command_.serve) {
             call.group.record = [this](const auto& span) { return record(span); };
+            // Without duplicates, diskhbd may find a split no sooner than knet.
+            call.is_covered =
+                [this, has_duplicates = read_host_config(command_.config).avoids_faulty_network()] {
+                    return has_duplicates && keeper_ && keeper_->is_calm();
+                };
         }
         call.group.on_activity = [this](const auto& activity) { print_activity(activity); };
         return call;
