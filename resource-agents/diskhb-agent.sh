@@ -9,20 +9,12 @@
 # Pacemaker can stop the ring that carries the cluster. copy runs a process, and therefore overrides
 # bring_up, bring_down and check_alive.
 
-: "${OCF_ROOT:=/usr/lib/ocf}"
-: "${OCF_FUNCTIONS_DIR:=${OCF_ROOT}/lib/heartbeat}"
-# shellcheck source=/dev/null
-. "${OCF_FUNCTIONS_DIR}/ocf-shellfuncs"
-: "${OCF_RESKEY_prefix:=diskhb}"
-: "${OCF_RESKEY_dampen:=5s}"
-# Some versions of the shell functions do not define this code (OCF resource agent API 1.1).
-: "${OCF_DEGRADED:=190}"
-
 DISKHB=${DISKHB:-/usr/sbin/diskhb}
 
 # The empty file that exists while the resource is started. ring and quorum have no process that could
 # show this.
-STATE=${HA_RSCTMP:-/run/resource-agents}/diskhb-${AGENT}-${OCF_RESOURCE_INSTANCE:-default}.state
+name_state() { STATE=${HA_RSCTMP:-/run/resource-agents}/diskhb-${AGENT}-${OCF_RESOURCE_INSTANCE:-default}.state; }
+name_state
 # Has the reason why the resource is degraded, or an empty line. A new result of a monitor interrupts
 # Pacemaker too, so diskhb-standby changes it only while Pacemaker is idle.
 RESULT=${DISKHB_STANDBY_FOLDER:-/run/diskhb-standby}/${OCF_RESOURCE_INSTANCE:-default}.result
@@ -32,6 +24,27 @@ NEWLINE='
 is_called_by_pacemaker() {
     [ -n "${OCF_RESKEY_CRM_meta_on_node:-}" ]
 }
+
+# The recurring monitor of a sound resource ends here, since loading the shell functions costs many times
+# as much as the rest. Its parameters were checked at the start.
+is_calm() {
+    [ "$AGENT" != copy ] && [ "${OCF_RESKEY_CRM_meta_interval:-0}" != 0 ] && is_called_by_pacemaker &&
+        [ -z "${OCF_TRACE_RA:-}${OCF_RESKEY_trace_ra:-}" ] && [ -e "$STATE" ] && [ ! -e "$STATE.lingers" ] &&
+        [ -x "$DISKHB" ] && read -r monitor_reason 2>/dev/null <"$RESULT" && [ -z "$monitor_reason" ]
+}
+if [ "${1:-}" = monitor ] && is_calm; then
+    exit 0
+fi
+
+: "${OCF_ROOT:=/usr/lib/ocf}"
+: "${OCF_FUNCTIONS_DIR:=${OCF_ROOT}/lib/heartbeat}"
+# shellcheck source=/dev/null
+. "${OCF_FUNCTIONS_DIR}/ocf-shellfuncs"
+name_state # they may have set HA_RSCTMP
+: "${OCF_RESKEY_prefix:=diskhb}"
+: "${OCF_RESKEY_dampen:=5s}"
+# Some versions of the shell functions do not define this code (OCF resource agent API 1.1).
+: "${OCF_DEGRADED:=190}"
 
 is_pacemakers_probe() {
     ocf_is_probe && is_called_by_pacemaker
