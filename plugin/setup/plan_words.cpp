@@ -6,6 +6,7 @@
 
 #include "diskhb/node_options.hpp"
 #include "plugin/config/ring_config.hpp"
+#include "plugin/corosync/conf/iops_advice.hpp"
 #include "plugin/facts/quorum_survey.hpp"
 #include "plugin/health/warnings.hpp"
 #include "plugin/health/watchdog_check.hpp"
@@ -17,6 +18,9 @@
 
 namespace diskhb::cli {
 namespace {
+
+// Up to this size, any usual SAN carries a spare ring.
+constexpr std::size_t small_cluster_nodes = 8;
 
 ringd::daemon_config planned_daemon(const plan_round& round) {
     return ringd::config_in(round.config.root, round.config.path,
@@ -88,6 +92,15 @@ void add_ring_notes(plan_round& round) {
         found.push_back(*place);
     }
     std::ranges::transform(found, std::back_inserter(plan.notes), &finding::line);
+    if (const auto nodes = round.conf.nodes.size();
+        round.adds_link() && nodes > small_cluster_nodes) {
+        const auto iops =
+            corosync::iops_needed(static_cast<unsigned>(nodes), round.target.has_device).spare;
+        plan.notes.push_back(fmt::format(
+            "{} nodes need {} IOPS for a spare ring; do not add it if a request to the volume "
+            "takes over {:.1f} ms (see diskhb measure), unless the volume serves several at once",
+            nodes, iops, 1000.0 / iops));
+    }
     if (input.wish.has_sites() && !input.config.text && input.others.site.empty()) {
         plan.notes.emplace_back(
             "--apply finds the nodes of each site, and the read deadline; those below are "

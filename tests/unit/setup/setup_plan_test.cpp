@@ -364,6 +364,13 @@ TEST(setup_plan, avoids_the_networks_of_the_other_nodes) {
     EXPECT_EQ(planned_conf(input).nodes[0].ring_address[1], "10.254.77.1");
 }
 
+TEST(setup_plan, advises_a_large_cluster_against_a_slow_volume) {
+    using testing::Contains;
+    EXPECT_THAT(plan_for(plain_cluster(8)).notes, Not(Contains(HasSubstr("IOPS"))));
+    EXPECT_THAT(plan_for(plain_cluster(16)).notes,
+                Contains(ContainsRegex("^16 nodes need 10?[0-9]+ IOPS.* over (0.9|1.0) ms")));
+}
+
 TEST(setup_plan, lets_services_move_only_with_a_manager_and_agents) {
     auto input = plain_cluster(3);
     EXPECT_THAT(plan_for(input).new_config, Not(HasSubstr("services")));
