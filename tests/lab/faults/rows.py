@@ -165,6 +165,8 @@ AS_INSTALLED += [
     Row("down", "node 1's interface is taken down", once("down", lambda lab: lab.node("n1").run(["ip", "link", "set", "eth0", "down"])), CARRIED),
     *(Row(f"{word}-{name}", f"{text}, among {word} nodes", fault, CARRIED, nodes=nodes)
       for word, nodes in (("five", 5), ("eight", 8)) for name, text, fault in CUT_AND_LOSS),
+    *(Row(f"sixteen-{name}", f"{text}, among sixteen nodes; each sends 10 messages a second", fault, CARRIED, nodes=16, rate=10)
+      for name, text, fault in CUT_AND_LOSS),
     *(Row(f"slow-{name}", f"{text}, and the volume has 120 IOPS", fault, Goal(math.inf, same_membership=True, pause_s=3), volume="slow")
       for name, text, fault in CUT_AND_LOSS),
 ]
