@@ -27,28 +27,48 @@ def _resident_mib(lab):
     return [int(pathlib.Path(f"/proc/{node.pids['diskhbd']}/statm").read_bytes().split()[1]) / 256 for node in lab.nodes]
 
 
-def _spare_io(lab, has_copies, seconds):
+def _set_copies(lab, has_copies):
     for node in lab.nodes:
         node.run(["sed", "-i", f"/^avoid_faulty_network/s/=.*/= {str(has_copies).lower()}/", "/etc/diskhb/diskhb.toml"])
         node.send_signal("diskhbd", signal.SIGHUP)
+    time.sleep(1)
+
+
+def _spare_io(lab, has_copies, seconds):
+    _set_copies(lab, has_copies)
     stream = Stream(lab, rate=20, size=200).start()
-    time.sleep(4)
+    time.sleep(3)
     rates = cost.rates(lab.nodes, lambda: stream.run_for(seconds))
     stream.stop()
     return [rates["reads"] + rates["writes"]]
 
 
+def _without_tap(lab, size, seconds):
+    _set_copies(lab, False)
+    rate = flood(lab, size, seconds, spin=False)["messages_per_s"]
+    _set_copies(lab, True)
+    return rate
+
+
 def tap(options, raw):
-    """Two clusters of three nodes take turns. One has had the README's set-up."""
-    turns, seconds = (3, 4.2) if options.quick else (7, 5.2)
-    with DefaultLab("bench_control") as control, lab_of(options, "tap", 3, "file") as lab:
+    """Three clusters of three nodes take turns, in an order that rotates. One has had the README's set-up."""
+    turns, seconds = (3, 3.2) if options.quick else (8, 5.2)
+    with DefaultLab("bench_control") as control, DefaultLab("bench_twin") as twin, lab_of(options, "tap", 3, "file") as lab:
         memory = _resident_mib(lab)
+        sides = [lambda size: {"control": flood(control, size, seconds, spin=False)["messages_per_s"]},
+                 lambda size: _flood_with_costs(lab, size, seconds)]
+        if not options.release_root:
+            sides += [lambda size: {"twin": flood(twin, size, seconds, spin=False)["messages_per_s"]},
+                      lambda size: {"without_tap": _without_tap(lab, size, seconds)}]
         for size in SIZES:
             found = raw[str(size)] = [
-                {"control": flood(control, size, seconds, spin=False)["messages_per_s"], **_flood_with_costs(lab, size, seconds)}
-                for _ in range(turns)]
+                {key: value for place in range(len(sides)) for key, value in sides[(turn + place) % len(sides)](size).items()}
+                for turn in range(turns)]
             column = {key: [each[key] for each in found] for key in found[0]}
             yield report.compared(f"healthy network: CPG flood, {size} B", "file", column["rate"], column["control"], "{:.0f}/s", least=0.95)
+            for key, what in (("without_tap", "  without avoid_faulty_network"), ("twin", "  a second control")):
+                if key in column:
+                    yield report.compared(what, "file", column[key], column["control"], "{:.0f}/s")
             yield report.compared("  processors, against Corosync's", "file", column["diskhbd"], column["corosync"], "{:.3f}", most=0.1)
         yield report.compared("  memory, against that before", "file", _resident_mib(lab), memory, "{:.0f} MiB", most=1.1)
         with_copies, without = (_spare_io(lab, has_copies, 4 * turns) for has_copies in (True, False))

@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Labs with the faults of a switch port that leave it half working, and what diskhbd says about its paths."""
 import os
+import pathlib
 import signal
 import subprocess
 import time
 
 import config
 from installed import DefaultLab
-from lab import Lab
+from lab import Lab, build_dir
 from sandbox import wait_until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -27,6 +28,17 @@ def reference_build(*commit):
 def build_reference():
     """Builds these programs, with progress on stderr. If that fails, they stay missing."""
     subprocess.run([UPGRADE_BUILD], stdout=subprocess.DEVNULL, check=False)
+
+
+def unpack_release(release, root):
+    """Unpacks the packages of a release, so that `root` can also stand for a build folder."""
+    cache = subprocess.run([UPGRADE_BUILD, release], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+    for package in pathlib.Path(cache, "packages").glob("*.deb"):
+        subprocess.run(["dpkg-deb", "--extract", package, root], check=True)
+    os.symlink("usr/sbin", f"{root}/bin")
+    for program in pathlib.Path(root).glob("usr/libexec/diskhb/*"):
+        os.symlink(program, f"{root}/bin/{program.name}")
+    os.symlink(os.path.join(build_dir(), "tests"), f"{root}/tests")
 
 
 def knows_paths(node):

@@ -6,6 +6,7 @@ The remote disk (nbd) needs no kernel module. One nbdkit serves the image, like 
 Each node accesses it through its own nbdkit, whose filters can make requests fail or wait. nbdfuse
 shows the disk as a file (nbdkit-error-filter(1), nbdkit-pause-filter(1), nbdfuse(1)).
 The slow disk (slow) is such a disk that serves 120 requests a second, one at a time.
+The far disk (far) is such a disk that takes 1 ms for each request, and serves several at once.
 """
 import os
 import pathlib
@@ -15,8 +16,8 @@ import subprocess
 import account
 from sandbox import Holder, LabError, wait_until
 
-KINDS = ("file", "tmpfs", "loop", "loop4k", "nbd", "slow")
-REMOTE = ("nbd", "slow")
+KINDS = ("file", "tmpfs", "loop", "loop4k", "nbd", "slow", "far")
+REMOTE = ("nbd", "slow", "far")
 FAULTS = ("eio", "read-only", "hang", "heal")
 NBDFUSE = ("nbdfuse", "-o", "allow_other")  # the daemons are not root
 DELAY_FILTER = os.path.join(os.path.dirname(__file__), "delay_filter")
@@ -52,6 +53,8 @@ class Volume:
             self._attach_loop()
         elif self.kind == "nbd":
             self._serve(self._socket("array"), "file", self.image)
+        elif self.kind == "far":
+            self._serve(self._socket("array"), "--filter=delay", "file", self.image, "delay-read=1ms", "delay-write=1ms")
         elif self.kind == "slow":
             self._serve(self._socket("array"), "--filter=noparallel", "--filter=delay", "file", self.image,
                         "serialize=all-requests", "delay-read=8ms", "delay-write=8ms")

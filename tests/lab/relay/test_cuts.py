@@ -1,22 +1,20 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A node loses its port, and its connections live on. The volume has 1 ms of delay.
 
-    test_cuts.py NODES [control | hardened | speed]
+    test_cuts.py NODES [control | hardened | healthy]
 
 control: the same faults without diskhb; it only measures. hardened: on the hosts of lib/hardened.py, with offloads off.
-speed: the rate through the relay beside that between two nodes and that of the volume, and the cost on a healthy network.
+healthy: the cost on a healthy network. tests/bench measures the speed.
 """
 import hashlib
 import json
 import os
 import pathlib
 import shutil
-import statistics
 import subprocess
 import sys
 import time
 
-import config
 from campus import FAR, FLOATING, NEAR, ROUTER, relayed
 from hardened import harden, start_networkd
 from meter import Meter
@@ -160,39 +158,13 @@ def idle_rates(lab):
     return [round((now - then) / 30, 1) for then, now in zip(before, counts())]
 
 
-def volume_rate(lab):
-    """In MB/s, while n1 writes and n2 reads the volume, 1 MiB at a time. Call it before the set-up."""
-    began, count = time.monotonic(), 200
-    copies = [node.popen(["dd", *words, "bs=1M", f"count={count}", "conv=notrunc", "status=none"]) for node, words in (
-        (lab.first, ["if=/dev/zero", f"of={lab.volume.path(lab.first)}", "oflag=direct"]),
-        (lab.nodes[1], [f"if={lab.volume.path(lab.nodes[1])}", "of=/dev/null", "iflag=direct"]))]
-    if any(each.wait() for each in copies):
-        raise LabError("dd has failed on the volume")
-    return count * 2**20 / 1e6 / (time.monotonic() - began)
-
-
-def speed(lab, report):
-    of_volume = statistics.median(volume_rate(lab) for _ in range(3))
-    report.measured("the volume, with one writer and one reader [MB/s]", f"{of_volume:.1f}")
+def healthy(lab, report):
     lab.set_up(say=lambda _: None)
     report.measured("healthy: packets and requests a second, without the relay", idle_rates(lab))
     lab.change("--relay")
     report.measured("with it", idle_rates(lab))
     report.check(not any(node.daemon_status()["relay"]["packets_sent"] for node in lab.nodes), "a healthy node was relayed")
-    for host in (lab.campus.far, lab.nodes[1]):
-        host.popen(["iperf3", "--server"], stdout=subprocess.DEVNULL)
-    meter = Meter(lab)
-    lab.cut("n1")
-    wait_link(lab, 0, False, 20, [lab.first])
-    began = time.monotonic()
-    for what, options in (("to n1", ["--reverse"]), ("from n1", [])):
-        rates = [[json.loads(output(lab.first, "iperf3", "--json", "-t", "6", "-c", address, *options))["end"]["sum_received"]["bits_per_second"] / 8e6
-                  for address in (FAR[0], config.network_address(2))] for _ in range(3)]
-        relay, peers = map(statistics.median, zip(*rates))
-        report.measured(f"{what}: relay, between nodes [MB/s]; relay / volume", f"{relay:.1f}, {peers:.1f}; {relay / of_volume:.2f}")
-    report.measured("longest pause of Corosync [s]", f"{meter.longest_s(lab.first, began, time.monotonic()):.2f}")
-    meter.check_unshaken(report)
 
 
-case = {each.__name__: each for each in (plain, control, hardened, speed)}[(sys.argv + ["plain"])[2]]
+case = {each.__name__: each for each in (plain, control, hardened, healthy)}[(sys.argv + ["plain"])[2]]
 run("_".join(["relay", *sys.argv[1:]]), case, kind=RelayLab, nodes=int(sys.argv[1]), has_faults=True, at_start=prepare if case is hardened else None)

@@ -16,7 +16,6 @@ import collections
 import dataclasses
 import json
 import os
-import pathlib
 import shlex
 import shutil
 import signal
@@ -26,7 +25,7 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor, as_completed
 
 import law
-from fault_lab import UPGRADE_BUILD
+from fault_lab import unpack_release
 from hosts import HOSTS
 from judgement import Verdict, counterpart, judge, lost_lead, second_control
 from lab import SOURCE, build_dir
@@ -112,15 +111,6 @@ def install_programs(situations):
         subprocess.run(["cmake", "--build", build_dir(), "--target", "host_faults"], stdout=sys.stderr, check=True)
 
 
-def unpack(release, root):
-    """Unpacks the packages of a release, so that `root` can also stand for a build folder."""
-    cache = subprocess.run([UPGRADE_BUILD, release], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
-    for package in pathlib.Path(cache, "packages").glob("*.deb"):
-        subprocess.run(["dpkg-deb", "--extract", package, root], check=True)
-    os.symlink("usr/sbin", f"{root}/bin")
-    os.symlink(os.path.join(build_dir(), "tests"), f"{root}/tests")
-
-
 def length_s(situation):
     """Roughly by how much a line takes longer than the shortest."""
     if situation.is_planned:
@@ -133,7 +123,7 @@ def play(arguments, root, lines):
     """Adds each line as soon as it is judged. The long ones begin first, so that the last do not run alone."""
     is_release = arguments.programs not in (None, "none")
     if is_release:
-        unpack(arguments.programs, root)
+        unpack_release(arguments.programs, root)
     with (ThreadPoolExecutor(len(arguments.situations)) as judges,
           Players(arguments.jobs, not arguments.new_controls, arguments.resume, root if is_release else None) as players):
         play_ours = players.control_again if arguments.programs == "none" else players.ours
