@@ -130,6 +130,13 @@ TEST_F(poll_budget, leaves_a_slow_volume_to_the_writers) {
     EXPECT_EQ(settled_second().all, 500U);
 }
 
+TEST_F(poll_budget, reads_a_sound_volume_without_a_pause_while_an_answer_is_due) {
+    add_dialogue(8 * ms);
+    read_ns_ = 1300 * us;
+    EXPECT_GE(settled_second().all, 700U);
+    EXPECT_EQ(empty_poll_price_ns(2, 3 * ms), 9 * ms);
+}
+
 TEST_F(poll_budget, is_not_slowed_by_one_stall) {
     add(1, log::work::filler, ms);
     run(second);
