@@ -9,6 +9,7 @@
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <net/if.h>
+#include <pthread.h>
 
 #include <atomic>
 #include <condition_variable>
@@ -17,7 +18,6 @@
 #include <thread>
 #include <utility>
 
-#include "base/thread_name.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/net/interface_name.hpp"
 #include "plugin/ringd/kernel/netfilter_socket.hpp"
@@ -82,7 +82,8 @@ class table_keeper::worker {
     explicit worker(std::string name) : name_(std::move(name)) {}
 
     void run() {
-        name_this_thread(("nft:" + name_.substr(name_.find('_') + 1, 11)).c_str());
+        const std::string thread_name = "nft:" + name_.substr(name_.find('_') + 1, 11);
+        (void)pthread_setname_np(pthread_self(), thread_name.c_str());
         while (const auto now = take()) {
             if (now->table.chains.empty()) {
                 remove();
