@@ -11,7 +11,7 @@
 
 namespace diskhb::cli {
 
-inline constexpr std::size_t record_page_bytes = 16 * 1024;
+inline constexpr std::size_t record_page_bytes = 16 << 10;
 
 drill::record_request first_record_request(std::uint64_t token, const watch::record_span& span);
 watch::record_span span_of(const drill::record_request& request);

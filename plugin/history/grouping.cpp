@@ -129,6 +129,16 @@ bool attach(std::vector<outage>& all, fact& effect) {
     return first != nullptr;
 }
 
+// Corosync needs some seconds to return to a network that works again.
+void end_with_effects(outage& whole) {
+    const auto repaired_ms = whole.until_ms;
+    for (const auto& effect : whole.facts) {
+        if (!effect.is_in_force() && effect.until_ms <= repaired_ms + effect_ms) {
+            whole.until_ms = std::max(whole.until_ms, effect.until_ms);
+        }
+    }
+}
+
 }  // namespace
 
 role role_of(kind what) {
@@ -192,13 +202,7 @@ std::vector<outage> outages_of(std::vector<fact> facts) {
     for (auto& each : all) {
         std::ranges::stable_sort(each.facts, {}, &fact::began_ms);
         each.began_ms = each.facts.front().began_ms;
-        // Corosync needs some seconds to return to a network that works again.
-        const auto repaired_ms = each.until_ms;
-        for (const auto& effect : each.facts) {
-            if (!effect.is_in_force() && effect.until_ms <= repaired_ms + effect_ms) {
-                each.until_ms = std::max(each.until_ms, effect.until_ms);
-            }
-        }
+        end_with_effects(each);
     }
     return all;
 }
