@@ -15,6 +15,8 @@ namespace {
 constexpr std::uint64_t write_tag = 0;
 constexpr std::uint64_t identity_tag = 1;
 constexpr std::size_t stream_bytes = 256 << 10;  // see log::work::stream
+// A smaller batch gains more by waiting for further frames than by an earlier write.
+constexpr std::size_t overlap_bytes = 64 << 10;
 
 }  // namespace
 
@@ -182,10 +184,14 @@ void flusher::on_io_ended(const io_group::outcome& ended, std::uint64_t now_ns) 
         on_incarnation_ended();
     } else if (planned_count_ > 0) {
         start_planned();
-    } else if (has_written && phase_ == phase::ring_write) {
-        on_ring_written(now_ns);
     } else if (has_written) {
-        on_table_written(now_ns);
+        const phase ended_phase = std::exchange(phase_, phase::idle);
+        if (ended_phase != phase::ring_write) {
+            on_table_written(now_ns);
+        }
+        if (ended_phase != phase::table_write) {
+            on_ring_written(now_ns);
+        }
     }
 }
 
@@ -208,8 +214,8 @@ std::optional<volume_loss> flusher::check_identity() noexcept {
 void flusher::on_incarnation_ended() noexcept {
     phase_ = phase::idle;
     planned_count_ = 0;
-    counts_->add(counter::dropped_not_joined, unwritten_frames_);
-    unwritten_frames_ = 0;
+    counts_->add(counter::dropped_not_joined, unwritten_frames_ + announced_frames_);
+    unwritten_frames_ = announced_frames_ = 0;
 }
 
 void flusher::on_ring_written(std::uint64_t now_ns) noexcept {
@@ -222,19 +228,46 @@ void flusher::on_ring_written(std::uint64_t now_ns) noexcept {
     inline_count_ -= moved_.count;
     is_making_room_ = is_making_room_ && outgoing_->filled().bytes != 0;
     if (is_making_room_) {
-        phase_ = phase::idle;  // the next step takes the waiting frames, unless they have expired
-    } else {
-        write_table(now_ns);
+        return;  // the next step takes the waiting frames, unless they have expired
+    }
+    plan_table(now_ns);
+    if (may_follow_table(now_ns)) {
+        plan_next_batch(now_ns);
+    }
+    start_planned();
+}
+
+// Whether the next batch may be written beside the table block that announces the last one. The
+// tail of the previous table block must have left room for both batches.
+bool flusher::may_follow_table(std::uint64_t now_ns) noexcept {
+    const std::size_t least_bytes = options_.flush.when_idle
+                                        ? overlap_bytes
+                                        : std::max(overlap_bytes, options_.flush.fill_bytes);
+    return log::is_roomy(options_.geometry, options_.batch_bytes) && has_taken_block() &&
+           !stopping_ && inline_count_ == 0 && outgoing_->filled().bytes >= least_bytes &&
+           allowance_.free_by(never_ns) <= now_ns &&
+           may_write(flush_blocks_most(options_), time_->now_ns());
+}
+
+void flusher::plan_next_batch(std::uint64_t now_ns) noexcept {
+    flush_begun_ns_ = now_ns;
+    batch_first_sequence_ = next_sequence_;
+    moved_ = {};
+    if (plan_laid_batch(now_ns)) {
+        return;
+    }
+    std::size_t bytes = 0;
+    if (const auto frames = drain(batch_.span().subspan(format::batch_header_bytes), bytes, now_ns);
+        frames != 0) {
+        plan_batch({batch_.span(), bytes}, frames);
     }
 }
 
 void flusher::on_table_written(std::uint64_t now_ns) noexcept {
-    phase_ = phase::idle;
     last_write_ns_ = now_ns;
-    counts_->add(counter::frames_written, unwritten_frames_);
-    unwritten_frames_ = 0;
-    published_next_.store(next_sequence_, std::memory_order_relaxed);
-    observer_->on_written(next_sequence_);
+    counts_->add(counter::frames_written, std::exchange(announced_frames_, 0));
+    published_next_.store(announced_end_, std::memory_order_relaxed);
+    observer_->on_written(announced_end_);
     farewell_done_ = farewell_in_flight_;
 }
 
@@ -244,8 +277,8 @@ void flusher::on_lost(volume_loss loss) noexcept {
     lost_ = true;
     loss_ = std::move(loss);
     count_loss(*counts_, loss_);
-    counts_->add(counter::dropped_io_error, unwritten_frames_);
-    unwritten_frames_ = 0;
+    counts_->add(counter::dropped_io_error, unwritten_frames_ + announced_frames_);
+    unwritten_frames_ = announced_frames_ = 0;
     observer_->on_written(next_sequence_);
 }
 
@@ -299,15 +332,8 @@ void flusher::add_inline(std::uint32_t frames, std::uint64_t now_ns) noexcept {
 
 void flusher::flush_batch(std::uint64_t now_ns) noexcept {
     batch_first_sequence_ = next_sequence_ - inline_count_;
-    if (const auto laid = inline_count_ == 0 && !is_making_room_
-                              ? outgoing_->take_batch(inline_area_.size(), oldest_wanted_ns(now_ns))
-                              : std::nullopt) {
-        format::frame_reader frames(
-            laid->buffer.subspan(format::batch_header_bytes, laid->frames_bytes));
-        for (; !frames.at_end(); ++next_sequence_) {
-            on_taken(*frames.next());
-        }
-        write_batch(*laid, static_cast<std::uint32_t>(next_sequence_ - batch_first_sequence_));
+    if (inline_count_ == 0 && !is_making_room_ && plan_laid_batch(now_ns)) {
+        start_planned();
         return;
     }
     const auto area = batch_.span().subspan(format::batch_header_bytes);
@@ -328,16 +354,32 @@ void flusher::flush_batch(std::uint64_t now_ns) noexcept {
         add_inline(taken, now_ns);
         write_table(now_ns);
     } else {
-        write_batch({batch_.span(), bytes}, moved_.count + taken);
+        plan_batch({batch_.span(), bytes}, moved_.count + taken);
+        start_planned();
     }
 }
 
-void flusher::write_batch(const send_queue::batch& taken, std::uint32_t frames) noexcept {
+// Returns false if the next frames do not already lie as a batch in the queue.
+bool flusher::plan_laid_batch(std::uint64_t now_ns) noexcept {
+    const auto laid = outgoing_->take_batch(inline_area_.size(), oldest_wanted_ns(now_ns));
+    if (!laid) {
+        return false;
+    }
+    format::frame_reader frames(
+        laid->buffer.subspan(format::batch_header_bytes, laid->frames_bytes));
+    for (; !frames.at_end(); ++next_sequence_) {
+        on_taken(*frames.next());
+    }
+    plan_batch(*laid, static_cast<std::uint32_t>(next_sequence_ - batch_first_sequence_));
+    return true;
+}
+
+void flusher::plan_batch(const send_queue::batch& taken, std::uint32_t frames) noexcept {
     batch_frames_ = frames;
     work_ |= taken.frames_bytes >= stream_bytes ? log::work::stream : 0;
     batch_length_bytes_ = format::batch_length_bytes(options_.geometry, taken.frames_bytes);
     placed_ = log_.place(batch_length_bytes_);
-    phase_ = phase::ring_write;
+    phase_ = phase_ == phase::table_write ? phase::table_and_ring_write : phase::ring_write;
     skippable_after_batch_ = skippable_;  // now, since the seal makes the frames unreadable
     skippable_after_batch_.on_batch(taken.buffer.subspan(format::batch_header_bytes),
                                     batch_first_sequence_, batch_frames_, options_.classify);
@@ -353,7 +395,6 @@ void flusher::write_batch(const send_queue::batch& taken, std::uint32_t frames) 
     }
     plan(options_.geometry.log_offset(slot_, placed_.position), taken.buffer.first(sealed.size()));
     counts_->add(counter::ring_writes);
-    start_planned();
 }
 
 std::uint64_t flusher::oldest_wanted_ns(std::uint64_t now_ns) const noexcept {
@@ -408,6 +449,11 @@ void flusher::heed_clock_watch() noexcept {
 }
 
 void flusher::write_table(std::uint64_t now_ns) noexcept {
+    plan_table(now_ns);
+    start_planned();
+}
+
+void flusher::plan_table(std::uint64_t now_ns) noexcept {
     board_->take(acks_);
     // Must follow board_->take(): if our clock stopped before one of the acknowledged blocks was
     // read, the new table block must not contain frames from before the stop.
@@ -436,9 +482,10 @@ void flusher::write_table(std::uint64_t now_ns) noexcept {
     }
     phase_ = phase::table_write;
     farewell_in_flight_ = stopping_;
+    announced_frames_ = std::exchange(unwritten_frames_, 0);
+    announced_end_ = next_sequence_;
     plan(options_.geometry.table_offset(slot_), table_.span());
     counts_->add(counter::table_writes);
-    start_planned();
 }
 
 std::span<const std::byte> flusher::fill_extension() noexcept {
@@ -489,7 +536,7 @@ void flusher::start_planned() noexcept {
     allowance_.spend(started_count_ * options_.io_price_ns, now_ns);
     // If the write proof does not cover another flush, read the superblock in parallel with the
     // batch write, so that the next flush does not have to wait for it.
-    if (phase_ == phase::ring_write && !may_write(flush_blocks_most(options_), now_ns)) {
+    if (phase_ != phase::table_write && !may_write(flush_blocks_most(options_), now_ns)) {
         read_identity(time_->now_ns());
     }
 }

@@ -5,7 +5,7 @@
 //
 // Frames that fit are stored inline in the table block, which takes a single write. If they do not
 // fit, a batch is written to the log first. The table block that refers to the batch is written
-// only after the batch has been written.
+// only after the batch has been written. In a stream, the next batch is written at the same time.
 //
 // A write begins only if a recent read has shown that the device still contains our volume
 // (write_proof.hpp). If the receiver has not read the superblock recently, the flusher reads the
@@ -89,8 +89,8 @@ constexpr std::uint64_t flush_blocks_most(const flusher_options& options) noexce
 
 class flusher {
   public:
-    // Room for two writes and one superblock read.
-    static constexpr unsigned queue_depth = 3;
+    // Room for three writes and one superblock read.
+    static constexpr unsigned queue_depth = 4;
 
     // `proof` must allow at least one flush (flush_blocks_most) per superblock read.
     flusher(const flusher_options& options, send_queue& outgoing, acknowledgement_board& board,
@@ -141,7 +141,7 @@ class flusher {
     std::size_t memory_bytes() const noexcept;
 
   private:
-    enum class phase { idle, ring_write, table_write };
+    enum class phase { idle, ring_write, table_write, table_and_ring_write };
     // Consecutive frames at the start of the inline area.
     struct frame_run {
         std::size_t bytes = 0;
@@ -163,9 +163,13 @@ class flusher {
     void flush(std::uint64_t now_ns, std::size_t queued_bytes, bool is_patient) noexcept;
     void flush_inline(std::uint64_t now_ns) noexcept;
     void flush_batch(std::uint64_t now_ns) noexcept;
-    void write_batch(const send_queue::batch& taken, std::uint32_t frames) noexcept;
+    bool plan_laid_batch(std::uint64_t now_ns) noexcept;
+    void plan_batch(const send_queue::batch& taken, std::uint32_t frames) noexcept;
+    bool may_follow_table(std::uint64_t now_ns) noexcept;
+    void plan_next_batch(std::uint64_t now_ns) noexcept;
     void add_inline(std::uint32_t frames, std::uint64_t now_ns) noexcept;
     void write_table(std::uint64_t now_ns) noexcept;
+    void plan_table(std::uint64_t now_ns) noexcept;
     std::span<const std::byte> fill_extension() noexcept;
     void heed_clock_watch() noexcept;
     void plan(std::uint64_t offset, std::span<std::byte> bytes) noexcept;
@@ -210,12 +214,12 @@ class flusher {
 
     phase phase_ = phase::idle;
     // Encoded writes that are waiting for a superblock read to permit them (write_proof.hpp): a
-    // batch and its padding, or the table block.
+    // batch and its padding, the table block, or all three.
     struct planned_write {
         std::uint64_t offset = 0;
         std::span<std::byte> bytes;
     };
-    std::array<planned_write, 2> planned_{};
+    std::array<planned_write, 3> planned_{};
     std::size_t planned_count_ = 0;
     std::size_t started_count_ = 0;  // entries of planned_ in the last write
     allowance allowance_;
@@ -228,7 +232,9 @@ class flusher {
     std::uint64_t identity_read_ns_ = 0;  // when the superblock read completed
     bool just_written_ = false;           // a write completed since the last flush or sleep
     std::atomic<std::uint64_t> published_next_{0};
-    std::uint32_t unwritten_frames_ = 0;  // frames that this flush writes for the first time
+    std::uint32_t unwritten_frames_ = 0;  // frames taken since the last table block
+    std::uint32_t announced_frames_ = 0;  // new frames of the table block in flight
+    std::uint64_t announced_end_ = 0;     // the number after its last frame
     slot_set destinations_;               // destinations of frames taken since the last table block
     log::work_set work_ = 0;
     bool is_making_room_ = false;  // the last batch left the frames that can be inline

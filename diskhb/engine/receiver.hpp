@@ -46,7 +46,7 @@ struct receiver_options {
     format::uuid volume_uuid{};
     slotted_node own;
     std::vector<slotted_node> peers;
-    std::uint32_t read_bytes = 0;  // size of one log read; at least the longest batch
+    std::uint32_t read_bytes = 0;  // size of one log read; one or two of the longest batches
     std::uint64_t ttl_ns = 0;
     std::uint64_t peer_timeout_ns = 0;
     poll_options poll;
@@ -82,7 +82,7 @@ class receive_observer : public log::frame_sink {
 class receiver {
   public:
     // Maximum number of logs read concurrently. The reads share a buffer that holds
-    // longest_reads_most times read_bytes.
+    // longest_reads_most of the longest batches.
     static constexpr unsigned ring_reads_most = 31;
     static constexpr unsigned longest_reads_most = 4;
     static constexpr unsigned queue_depth = ring_reads_most + 1;

@@ -45,7 +45,8 @@ void receiver::take_new_peers() {
     update_slots();
     const std::size_t held_bytes = log_buffer_ ? log_buffer_->size() : 0;
     const std::size_t needed_bytes =
-        std::min<std::size_t>(longest_reads_most, peers_.size()) * options_.read_bytes;
+        std::min(std::size_t{longest_reads_most} * log::longest_batch_bytes(options_.geometry),
+                 peers_.size() * options_.read_bytes);
     if (needed_bytes > held_bytes) {
         log_buffer_ = std::make_unique<device::aligned_buffer>(needed_bytes);
     }

@@ -119,7 +119,9 @@ receiver_options receiver_of(const ring_resources& context, const format::superb
     setup.volume_uuid = superblock.volume_uuid;
     setup.key = superblock.key;
     setup.own = {options.node_id, slot};
-    setup.read_bytes = log::longest_batch_bytes(superblock.geometry);
+    // A writer finishes two batches while its reader reads the table and one of them.
+    const std::uint32_t longest_bytes = log::longest_batch_bytes(superblock.geometry);
+    setup.read_bytes = longest_bytes * (log::is_roomy(superblock.geometry, longest_bytes) ? 2 : 1);
     setup.ttl_ns = ns(options.ttl);
     setup.peer_timeout_ns = ns(options.peer_timeout);
     setup.poll = poll_of(options);

@@ -9,7 +9,7 @@ namespace diskhb::log {
 send_log::send_log(const format::geometry& geometry, std::uint32_t batch_bytes, log_start start)
     : ring_bytes_(geometry.log_bytes),
       block_bytes_(geometry.block_bytes),
-      reserve_bytes_(std::uint64_t{batch_bytes} * 2),
+      reserve_bytes_(std::uint64_t{batch_bytes} * (is_roomy(geometry, batch_bytes) ? 3 : 2)),
       head_(start.position),
       head_sequence_(start.sequence),
       entries_(geometry.log_bytes / geometry.block_bytes + 1) {

@@ -4,7 +4,8 @@
 //
 // A batch is written first and committed when its write has completed. Only then may a table block
 // include it in [tail, head), the part of the log that peers may read. The tail advances early
-// enough that the next write, including padding, does not touch this part.
+// enough that the next write, including padding, does not touch this part; in a roomy log, the next
+// two writes.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +21,12 @@ constexpr std::uint32_t longest_batch_bytes(const format::geometry& geometry) no
     const std::uint64_t third =
         geometry.log_bytes / 3 / geometry.block_bytes * geometry.block_bytes;
     return static_cast<std::uint32_t>(third < (1 << 20) ? third : (1 << 20));
+}
+
+// Whether a log has room for a batch that is written before the last one has been announced, and
+// for a reader that is several batches behind.
+constexpr bool is_roomy(const format::geometry& geometry, std::uint32_t batch_bytes) noexcept {
+    return geometry.log_bytes >= std::uint64_t{batch_bytes} * 8;
 }
 
 struct log_start {
@@ -64,7 +71,7 @@ class send_log {
 
     std::uint64_t ring_bytes_;
     std::uint64_t block_bytes_;
-    std::uint64_t reserve_bytes_;  // maximum number of bytes that the next write may touch
+    std::uint64_t reserve_bytes_;  // maximum number of bytes that those writes may touch
     std::uint64_t head_;
     std::uint64_t head_sequence_;
     std::vector<entry> entries_;  // a ring buffer with room for one batch per block

@@ -40,7 +40,8 @@ TEST_P(simulation_part, delivers_nothing_wrong_and_recovers) {
     }
 }
 
-INSTANTIATE_TEST_SUITE_P(seeds, simulation_part, testing::Values(0, 1, 2, 3));
+INSTANTIATE_TEST_SUITE_P(seeds, simulation_part,
+                         testing::Values(0, 1, 2, 3, first_stream_seed / 1'000'000));
 
 // A jump of the writer's clock hides a slow read; the reader is paused before its first echo.
 TEST(simulation, delivers_no_old_frame_in_two_rare_stories) {

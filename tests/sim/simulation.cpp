@@ -11,8 +11,9 @@ namespace diskhb::sim {
 
 simulation::simulation(std::uint64_t seed, fault_choice faults, sealing seal)
     : random_(test::mix(seed)),
-      plan_(draw_plan(random_, faults, seal)),
-      ring_(test::sealed(test::small_superblock("sim", 256 * 1024,
+      plan_(seed < first_stream_seed ? draw_plan(random_, faults, seal)
+                                     : with_streams(draw_plan(random_, faults, seal))),
+      ring_(test::sealed(test::small_superblock("sim", plan_.has_streams ? 1 << 20 : 256 * 1024,
                                                 static_cast<std::uint16_t>(std::max<std::uint64_t>(
                                                     plan_.nodes, random_.between(2, 8)))),
                          seal.is_sealed ? test::key_from() : nullptr)),
@@ -250,6 +251,9 @@ void simulation::act(std::size_t index) {
 
 std::size_t simulation::draw_size() {
     const std::uint64_t kind = random_.below(100);
+    if (plan_.has_streams && kind < 30) {
+        return random_.between(20'000, max_datagram_bytes);
+    }
     if (kind < 80) {
         return random_.between(48, 400);
     }

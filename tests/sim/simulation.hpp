@@ -75,6 +75,10 @@ struct sealing {
     bool has_intruder = false;  // a writer without the key changes the volume during the faults
 };
 
+// From this seed on, the logs are roomy and the frames large, so that the flusher overlaps its
+// writes. Lower seeds are pinned to what they have always drawn.
+inline constexpr std::uint64_t first_stream_seed = 4'000'001;
+
 // Deterministic: the same seed gives the same outcome.
 outcome simulate(std::uint64_t seed, sealing seal = {});
 // Simulates a cluster without faults and with a moderate load: every datagram must arrive.

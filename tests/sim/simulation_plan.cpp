@@ -130,6 +130,13 @@ plan draw_plan(test::sim_random& random, fault_choice faults, sealing seal) {
     return made;
 }
 
+plan with_streams(plan drawn) {
+    drawn.has_streams = true;
+    drawn.options.batch_bytes = 90 * 1024;
+    drawn.fault_ns /= 2;
+    return drawn;
+}
+
 std::uint64_t age_ns_most(const plan& drawn) {
     if (drawn.seal.has_intruder) {
         return 2 * (drawn.ttl_ns + drawn.timeout_ns) * 26 / 25 + 10 * ms;

@@ -25,6 +25,7 @@ struct plan {
     std::vector<fault> troubles;  // the faults that affect whole nodes or the volume
     bool clocks_differ = false;
     bool numbers_wrap = false;
+    bool has_streams = false;
     sealing seal;
     node_options options;
 };
@@ -32,6 +33,8 @@ struct plan {
 enum class fault_choice { all, standstills, none };
 
 plan draw_plan(test::sim_random& random, fault_choice faults, sealing seal = {});
+
+plan with_streams(plan drawn);
 
 // Maximum age at which a datagram may be delivered. It exceeds the TTL, because the computed age
 // bound can be too low (log/age_bound.hpp), for two reasons. If a device becomes slow and stays

@@ -25,7 +25,7 @@ set(single_threaded
     drill/drill_test.cpp drill/group_message_test.cpp
     engine/datagram_set_test.cpp
     engine/echo_deadline_test.cpp engine/engine_doc_test.cpp engine/flush_policy_test.cpp
-    engine/flusher_proof_test.cpp engine/flusher_test.cpp engine/loop_test.cpp
+    engine/flusher_overlap_test.cpp engine/flusher_proof_test.cpp engine/flusher_test.cpp engine/loop_test.cpp
     engine/message_service_test.cpp engine/message_window_test.cpp engine/poll_policy_test.cpp
     engine/ring_engine_test.cpp engine/slot_watch_test.cpp engine/statistics_test.cpp
     format/batch_test.cpp format/envelope_test.cpp format/error_test.cpp format/features_test.cpp

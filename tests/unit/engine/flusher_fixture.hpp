@@ -45,7 +45,10 @@ class flusher_test : public testing::Test {
     static constexpr std::uint64_t us = 1000;
     static constexpr std::uint64_t ms = 1000 * us;
 
-    flusher_test() { make({true, 64 * 1024, 1 * ms, 100 * ms}); }
+    explicit flusher_test(std::uint64_t log_bytes = 256 << 10)
+        : ring_(test::small_superblock("test", log_bytes)) {
+        make({true, 64 * 1024, 1 * ms, 100 * ms});
+    }
 
     // With these limits, a single read of the superblock permits all writes of a test.
     static constexpr proof_limits no_limits{3'600'000 * ms, 1ULL << 40};
@@ -60,7 +63,7 @@ class flusher_test : public testing::Test {
         options.volume_uuid = ring_.content().volume_uuid;
         options.node_id = 2;
         options.slot = 1;
-        options.batch_bytes = log::longest_batch_bytes(options.geometry);
+        options.batch_bytes = std::min(log::longest_batch_bytes(options.geometry), 128U << 10);
         options.ttl_ns = ttl_ns_;
         options.flush = settings;
         options.start = start;
