@@ -30,6 +30,7 @@ using boost::system::error_code;
 namespace {
 
 constexpr std::chrono::milliseconds change_interval{100};
+static_assert(change_interval == peer_policy::step_interval);
 constexpr std::chrono::milliseconds interface_interval{2000};
 constexpr std::chrono::seconds resolve_interval{10};
 constexpr std::chrono::milliseconds stop_timeout{1000};  // maximum wait for a hung volume
@@ -73,9 +74,10 @@ ring_daemon::ring_daemon(daemon_config config, toml::table root, std::string con
             [this](std::uint32_t from, daemon_topic topic, std::span<const std::byte> bytes) {
                 if (topic == daemon_topic::copy) {
                     copies_->on_ring_message(from, bytes);
-                } else if (topic == daemon_topic::routes) {
+                } else if (topic == daemon_topic::routes && !is_subnet_list(bytes)) {
                     routes_->on_ring_message(from, bytes);
-                } else if (topic == daemon_topic::peers && peers_) {
+                } else if (peers_ &&
+                           (topic == daemon_topic::peers || topic == daemon_topic::routes)) {
                     peers_->on_ring_message(from, bytes);
                 }
             },
@@ -145,6 +147,9 @@ void ring_daemon::make_relay() {
 
 void ring_daemon::follow_network() {
     sensor_.step();
+    if (peers_) {
+        peers_->tick();
+    }
     if (relay_) {
         relay_->step();
         paths_->take_relayed(relay_->report().ports);

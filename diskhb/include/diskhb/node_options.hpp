@@ -18,7 +18,7 @@ namespace diskhb {
 // What a daemon message is about. On-disk format: do not change the values.
 enum class daemon_topic : std::uint16_t {
     copy = 1,    // requests to copy a volume now
-    routes = 2,  // which node carries which routes
+    routes = 2,  // which routes and subnets a node has; leaves a spare ring spare
     peers = 3,   // whether a node accepts traffic for its network addresses over the ring
 };
 

@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "base/clock.hpp"
-#include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/net/udp_packet.hpp"
@@ -94,8 +93,7 @@ peer_service::path_state::path_state(const peer_path& chosen)
 peer_service::peer_service(boost::asio::io_context& loop, daemon_config& config, running_ring& ring,
                            path_service& choice, const sensor& network, reconciler& shared,
                            net::netlink& kernel, spdlog::logger& log)
-    : loop_(loop),
-      config_(config),
+    : config_(config),
       ring_(ring),
       choice_(choice),
       log_(log),
@@ -105,7 +103,7 @@ peer_service::peer_service(boost::asio::io_context& loop, daemon_config& config,
       subnets_(config, ring.config().route_interface,
                [this](std::uint32_t to, std::span<const std::byte> bytes) {
                    (void)ring_.way_to(to).submit_daemon_message(to, packet_type::control,
-                                                                daemon_topic::peers, bytes);
+                                                                daemon_topic::routes, bytes);
                }),
       inbox_(loop, peer_messages_most,
              [this](std::uint32_t from, auto bytes) { on_ring_probe(from, bytes); }) {}
@@ -115,10 +113,7 @@ void peer_service::add_spare(running_ring& ring) {
     rings_.push_back(&ring);
 }
 
-void peer_service::start() {
-    take_paths();
-    daemon::repeat(loop_, peer_policy::step_interval, [this] { tick(); });
-}
+void peer_service::start() { take_paths(); }
 
 void peer_service::take_config() {
     subnets_.take_config();

@@ -37,6 +37,8 @@ class peer_service {
     // A further ring, for when the first does not reach a node. Call before either starts.
     void add_spare(running_ring& ring);
     void start();
+    // Call every peer_policy::step_interval, after the sensor's step.
+    void tick();
     // Applies a changed configuration, and passes it on to path_service with the found paths.
     // Addresses that remain keep their state.
     void take_config();
@@ -72,7 +74,6 @@ class peer_service {
         nanoseconds since{0};
     };
 
-    void tick();
     void take_paths();
     void follow_subnets(const snapshot& seen);
     std::set<std::uint32_t> doubted_nodes(const corosync::link_report& links) const;
@@ -93,7 +94,6 @@ class peer_service {
     std::string error_of(const path_state& state) const;
     void log_change(const path_state& state);
 
-    boost::asio::io_context& loop_;
     daemon_config& config_;
     running_ring& ring_;
     path_service& choice_;

@@ -46,8 +46,12 @@ std::vector<std::byte> encode(const subnet_list& list) {
     return bytes;
 }
 
+bool is_subnet_list(std::span<const std::byte> bytes) noexcept {
+    return bytes.size() >= list_head_bytes && load<std::uint32_t>(bytes, 0) == list_magic;
+}
+
 std::optional<subnet_list> parse_subnet_list(std::span<const std::byte> bytes) {
-    if (bytes.size() < list_head_bytes || load<std::uint32_t>(bytes, 0) != list_magic) {
+    if (!is_subnet_list(bytes)) {
         return std::nullopt;
     }
     const std::size_t count = load<std::uint8_t>(bytes, list_count_at);

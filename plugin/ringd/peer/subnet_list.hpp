@@ -37,6 +37,7 @@ struct subnet_list {
 
 // REQUIRES: at most subnets_most entries.
 std::vector<std::byte> encode(const subnet_list& list);
+bool is_subnet_list(std::span<const std::byte> bytes) noexcept;
 // Returns nullopt unless the bytes are a whole list. Leaves out entries that are not valid.
 std::optional<subnet_list> parse_subnet_list(std::span<const std::byte> bytes);
 

@@ -53,6 +53,9 @@ def check_idle_token(lab, report):
 
 def spare(lab, report):
     check_spare(report, lab.nodes, "network up")
+    # The nodes repeat their lists of subnets every 10 s.
+    seen = states(lab.nodes[:1], 11)
+    report.check(all(seen), f"the ring is at work on a healthy network, in {seen.count(False)} of {len(seen)} samples")
     lab.cut("all")
     wait_link(lab, 0, False, 30)
     wait_until(lambda: not any(node.ring_status()["slow_polling"] for node in lab.nodes), 10, "the ring to be at work", 0.1)
