@@ -26,6 +26,15 @@ def _set_timer(node, name, value):
     node.run(["corosync-cmapctl", "-s", f"totem.{name}", "u32", value])
 
 
+def set_ring_options(lab, node, lines):
+    for line in lines:
+        key = line.partition("=")[0].strip()
+        node.run(["sed", "-i", "-e", f"/^{key} *=/d", "-e", rf"/^\[\[ring]]/a {line}", "/etc/diskhb/diskhb.toml"])
+    if lines:
+        node.run(["systemctl", "stop", "diskhbd"])
+        lab.start_diskhbd(node)
+
+
 @contextlib.contextmanager
 def lab_of(options, name, nodes, kind, setup_options=(), realtime=False):
     """A cluster as installed, with what --timer and --ring-option change afterwards."""
@@ -35,12 +44,7 @@ def lab_of(options, name, nodes, kind, setup_options=(), realtime=False):
         for node in lab.nodes:
             for key, _, value in (each.partition("=") for each in options.timer):
                 _set_timer(node, key, value)
-            for line in options.ring_option:
-                key = line.partition("=")[0].strip()
-                node.run(["sed", "-i", "-e", f"/^{key} *=/d", "-e", rf"/^\[\[ring]]/a {line}", "/etc/diskhb/diskhb.toml"])
-            if options.ring_option:
-                node.run(["systemctl", "stop", "diskhbd"])
-                lab.start_diskhbd(node)
+            set_ring_options(lab, node, options.ring_option)
         lab.wait_whole(60)
         yield lab
 

@@ -9,6 +9,7 @@ import config
 import cost
 import report
 from campus import FAR
+from cluster_rows import set_ring_options
 from device_rows import median
 from meter import Meter
 from relay_lab import OWN, RelayLab, output
@@ -71,13 +72,17 @@ def _with_requests(lab, turns, measure):
 
 def relay(options, raw):
     """Two nodes. The baselines come first, since they overwrite the volume."""
-    turns, seconds = (3, 3) if options.quick else (5, 6)
-    with RelayLab("bench_relay", nodes=2, volume="far") as lab:
+    turns, seconds = (3, 2) if options.quick else (5, 6)
+    with RelayLab("bench_relay", nodes=2, volume="far", volume_bytes=1 << 30) as lab:
         lab.checks_json = False
         four_ms = raw["four_requests_ms"] = [float(output(lab.first, sys.executable, "-c", FOUR_REQUESTS, lab.volume.path(lab.first)))
                                              for _ in range(turns)]
-        of_volume = raw["volume"] = [_volume_mb_per_s(lab) for _ in range(turns)]
+        of_volume = raw["volume"] = [_volume_mb_per_s(lab) for _ in range(3 * turns)]
         lab.set_up(lambda _: None, ["--relay"])
+        for node in lab.nodes:
+            # A LUN gets io_uring by default, but this volume is a file.
+            set_ring_options(lab, node, ['io = "uring"', *options.ring_option])
+        lab.wait_whole(60)
         lab.first.popen([sys.executable, "-c", ANSWERS])
         for host in (lab.campus.far, lab.nodes[1]):
             host.popen(["iperf3", "--server"], stdout=subprocess.DEVNULL)
@@ -87,7 +92,8 @@ def relay(options, raw):
         raw["queries"], note = _with_requests(lab, turns, lambda: float(output(lab.campus.far, sys.executable, "-c", QUERIES, OWN, str(seconds))))
         yield report.compared("relay: a query, against four requests", "far", raw["queries"], four_ms, "{:.1f} ms", most=1.3, note=note)
         meter, began = Meter(lab), time.monotonic() + 1
-        for what, address, words, goal in (("relay: a download from the node", FAR[0], [], 0.6), ("  an upload to it", FAR[0], ["--reverse"], None),
+        for what, address, words, goal in (("relay: a download from the node", FAR[0], [], 0.6), ("  four at once", FAR[0], ["--parallel", "4"], None),
+                                           ("  an upload to it", FAR[0], ["--reverse"], None),
                                            ("  TCP between the nodes", config.network_address(2), [], None)):
             raw[what], note = _with_requests(lab, turns, lambda address=address, words=words: _stream_mb_per_s(lab, address, seconds, *words))
             yield report.compared(what, "far", raw[what], [median(of_volume)] * turns, "{:.0f} MB/s", least=goal, note=note)

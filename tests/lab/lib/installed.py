@@ -22,13 +22,13 @@ class DefaultLab(Lab):
     the volume can fail, hang and be slow."""
     has_pacemaker = False
 
-    def __init__(self, name, second_card=None, two_node=True, token_ms=0, has_faults=False, **options):
-        super().__init__(name, ring=False, volume_bytes=LUN_BYTES, **options)
+    def __init__(self, name, second_card=None, two_node=True, token_ms=0, has_faults=False, volume_bytes=LUN_BYTES, **options):
+        super().__init__(name, ring=False, volume_bytes=volume_bytes, **options)
         self.second_card = second_card
         self.two_node, self.token_ms = two_node and len(self.nodes) == 2, token_ms
         self.timers = {}
         if has_faults:
-            self.volume = Volume(self, "nbd", LUN_BYTES, can_lag=True)
+            self.volume = Volume(self, "nbd", volume_bytes, can_lag=True)
 
     def start(self):
         super().start()
