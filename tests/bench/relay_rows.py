@@ -58,8 +58,11 @@ def _volume_mb_per_s(lab):
 
 
 def _stream_mb_per_s(lab, address, seconds, *words):
-    said = output(lab.first, "iperf3", "--json", "--time", str(seconds), "--client", address, *words)
-    return json.loads(said)["end"]["sum_received"]["bits_per_second"] / 8e6
+    time.sleep(0.3)  # the server refuses a client until it has closed the last one's connections
+    said = json.loads(output(lab.first, "iperf3", "--json", "--time", str(seconds), "--client", address, *words))
+    if "error" in said:
+        raise LabError(f"iperf3 to {address}: {said['error']}")
+    return said["end"]["sum_received"]["bits_per_second"] / 8e6
 
 
 def _with_requests(lab, turns, measure):
