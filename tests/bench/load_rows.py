@@ -13,7 +13,7 @@ from stream import Stream
 
 SIZES = (2, 4, 8, 16, 32)
 GOAL_SIZES = (2, 4, 8, 32)
-FLOODED_NODES_MAX = 16  # with more, the Corosyncs alone overload two processors
+LOADED_NODES_MAX = 16  # with more, a busy ring overloads two processors
 MTU_DISCOVERY_S = 30  # the default of knet_pmtud_interval; a shorter sample could miss the probes
 MESSAGE_BYTES = 1024
 BLOCK_BYTES = 4096
@@ -126,12 +126,14 @@ def nodes(options, raw):
                 if is_spare_only:
                     continue
                 yield count_row(f"{count} nodes, spare: processor time", "file", 100 * found["idle"]["cpu"], " %", 0.3)
+            if count > LOADED_NODES_MAX:
+                continue
             lab.cut("all")
             wait_link(lab, 0, False, 60)
             # The probes of a large cluster are a part of its bytes that a short sample would have whole or not at all.
             found["100"] = streaming(lab, MTU_DISCOVERY_S - 1 if count >= 8 else seconds, rate=100)
             yield from _loaded_rows("100/s each", count, found["100"], WRITTEN_GOALS.get(count))
-            if options.goals or count > FLOODED_NODES_MAX:
+            if options.goals:
                 continue
             found["2000"] = streaming(lab, seconds, rate=2000)
             yield from _loaded_rows("2000/s each", count, found["2000"], 5)
