@@ -32,7 +32,7 @@ add_library(diskhb_ringd STATIC
     episode/sign.cpp
     kernel/detour_table.cpp kernel/netfilter_socket.cpp kernel/reconciler.cpp kernel/table_keeper.cpp
     kernel/chain_reader.cpp kernel/evaded_filters.cpp kernel/wish.cpp
-    link/change_log.cpp link/last_resort.cpp link/ring_interface.cpp link/running_ring.cpp
+    link/change_log.cpp link/last_resort.cpp link/ring_interface.cpp link/ring_traffic.cpp link/running_ring.cpp
     route/route_message.cpp route/route_service.cpp
     tap/packet_log.cpp tap/packet_tap.cpp tap/tap_table.cpp tap/tapped_flow.cpp
     sense/link_monitor.cpp sense/network_watch.cpp sense/peer_probe.cpp sense/probe_socket.cpp sense/roll_call.cpp

@@ -67,15 +67,6 @@ control::receive_status status_of(const receive_area_status& area) {
     return status;
 }
 
-template <class Counter, class Values>
-control::named_counts counts_of(const Values& values, const char* (*name_of)(Counter) noexcept) {
-    control::named_counts counts;
-    for (std::size_t index = 0; index < values.size(); ++index) {
-        counts.emplace_back(name_of(static_cast<Counter>(index)), values[index]);
-    }
-    return counts;
-}
-
 control::ring_status status_of(const ring_snapshot& ring) {
     const auto& config = *ring.config;
     const auto& engine = ring.engine;
@@ -118,7 +109,7 @@ control::ring_status status_of(const ring_snapshot& ring) {
     status.packets = counts_of(ring.packets, tunnel_counter_name);
     if (ring.routed) {
         status.route_interface = config.route_interface;
-        status.routed = counts_of(*ring.routed, route_counter_name);
+        status.routed = *ring.routed;
     }
     return status;
 }

@@ -70,7 +70,7 @@ ring_daemon::ring_daemon(daemon_config config, toml::table root, std::string con
     reconciler_.clear();
     for (const auto& ring : config_.rings) {
         rings_.push_back(std::make_unique<running_ring>(
-            ring, config_, kernel_,
+            ring, kernel_,
             [this](std::uint32_t from, daemon_topic topic, std::span<const std::byte> bytes) {
                 if (topic == daemon_topic::copy) {
                     copies_->on_ring_message(from, bytes);
@@ -82,6 +82,7 @@ ring_daemon::ring_daemon(daemon_config config, toml::table root, std::string con
                 }
             },
             log_));
+        traffic_.push_back(std::make_unique<ring_traffic>(*rings_.back(), config_, kernel_, log_));
     }
     paths_ = std::make_unique<path_service>(
         rings_, sensor_, episodes_, log_, [this](const peer_probe& probe) {
@@ -89,20 +90,20 @@ ring_daemon::ring_daemon(daemon_config config, toml::table root, std::string con
                 asio::post(loop_, [this, probe] { peers_->on_firewall_test(probe); });
             }
         });
-    for (const auto& ring : rings_) {
+    for (const auto& ring : traffic_) {
         if (ring->config().interface == config_.peers.ring) {
             peers_ = std::make_unique<peer_service>(loop_, config_, *ring, *paths_, sensor_,
                                                     reconciler_, kernel_, log_);
         }
     }
-    for (const auto& ring : rings_) {
+    for (const auto& ring : traffic_) {
         if (peers_ && ring->config().interface != config_.peers.ring) {
             peers_->add_spare(*ring);
         }
     }
     copies_ = std::make_unique<copy_service>(loop_, config_, ring_accesses(), log_);
-    routes_ = std::make_unique<route_service>(loop_, config_, rings_, sensor_, reconciler_, kernel_,
-                                              log_);
+    routes_ = std::make_unique<route_service>(loop_, config_, traffic_, sensor_, reconciler_,
+                                              kernel_, log_);
 }
 
 ring_daemon::~ring_daemon() {
@@ -112,12 +113,14 @@ ring_daemon::~ring_daemon() {
         relay_->stop();
     }
     // They also call each other. After an exception, they still run.
-    for (const auto& ring : rings_) {
+    for (const auto& ring : traffic_) {
         if (std::uncaught_exceptions() != 0) {
-            ring->stop(std::chrono::seconds(1));
+            ring->ring().stop(std::chrono::seconds(1));
+            ring->stop();
         }
     }
     rings_.clear();
+    traffic_.clear();
 }
 
 std::vector<ring_access> ring_daemon::ring_accesses() {
@@ -135,7 +138,7 @@ std::vector<ring_access> ring_daemon::ring_accesses() {
 }
 
 void ring_daemon::make_relay() {
-    for (const auto& ring : rings_) {
+    for (const auto& ring : traffic_) {
         if (inlet_ && ring->config().interface == config_.peers.ring) {
             relay_ = std::make_unique<relay_service>(
                 loop_, *ring,
@@ -163,8 +166,9 @@ void ring_daemon::run() {
     kernel_.limit_waiting(netlink_request_wait, netlink_total_wait);
     daemon::name_threads(ping_threads_, ping_thread_count, "dhb-requests");
     make_relay();
-    for (auto& ring : rings_) {
+    for (auto& ring : traffic_) {
         ring->start();
+        ring->ring().start();
         const auto& config = ring->config();
         log_.info("ring {}: link {} at {}, {} peers, volume {}", config.interface, config.link,
                   net::to_string(config.address), config.peers.size(), config.volume);
@@ -383,7 +387,7 @@ void ring_daemon::take_nodes(node_list_change change) {
     config_.peers.knet_delay = change.config.peers.knet_delay;
     for (std::size_t index = 0; index < rings_.size(); ++index) {
         set_nodes(config_.rings[index], change.config.rings[index]);
-        rings_[index]->set_cluster_addresses(config_.cluster_addresses);
+        traffic_[index]->set_cluster_addresses(config_.cluster_addresses);
         if (has_other_nodes) {
             rings_[index]->add_routes();
         }
@@ -497,8 +501,9 @@ std::optional<std::string> ring_daemon::stall_text() const {
 
 std::vector<ring_snapshot> ring_daemon::snapshots() const {
     std::vector<ring_snapshot> all;
-    for (const auto& ring : rings_) {
-        all.push_back(ring->snapshot());
+    for (const auto& ring : traffic_) {
+        all.push_back(ring->ring().snapshot());
+        all.back().routed = ring->counts();
         all.back().copy = copies_->report(ring->config());
         if (auto problem = stall_text()) {
             all.back().interface_error = std::move(problem);
@@ -578,8 +583,11 @@ void ring_daemon::stop() {
     reconciler_.clear();
     // Stop the rings in parallel, because multiple volumes may be hung at the same time.
     std::vector<std::jthread> stoppers;
-    for (auto& ring : rings_) {
-        stoppers.emplace_back([&ring] { ring->stop(stop_timeout); });
+    for (auto& ring : traffic_) {
+        stoppers.emplace_back([&ring] {
+            ring->ring().stop(stop_timeout);
+            ring->stop();
+        });
     }
     stoppers.clear();  // joins them
     control_.reset();

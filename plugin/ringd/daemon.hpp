@@ -26,7 +26,7 @@
 #include "plugin/ringd/control_protocol.hpp"
 #include "plugin/ringd/copy/copy_service.hpp"
 #include "plugin/ringd/kernel/reconciler.hpp"
-#include "plugin/ringd/link/running_ring.hpp"
+#include "plugin/ringd/link/ring_traffic.hpp"
 #include "plugin/ringd/path/path_service.hpp"
 #include "plugin/ringd/peer/peer_service.hpp"
 #include "plugin/ringd/relay/relay_service.hpp"
@@ -109,6 +109,7 @@ class ring_daemon {
     bool is_stall_logged_ = false;
     std::unique_ptr<daemon::control_server> control_;
     std::vector<std::unique_ptr<running_ring>> rings_;
+    std::vector<std::unique_ptr<ring_traffic>> traffic_;  // one for each ring
     std::unique_ptr<copy_service> copies_;
     std::unique_ptr<route_service> routes_;
     std::unique_ptr<path_service> paths_;

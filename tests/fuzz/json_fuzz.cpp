@@ -12,6 +12,7 @@
 #include "plugin/host/daemon_status.hpp"
 #include "plugin/quorumd/quorum_status.hpp"
 #include "plugin/ringd/copy/copy_message.hpp"
+#include "plugin/ringd/link/datagram_topic.hpp"
 #include "plugin/ringd/route/route_message.hpp"
 #include "plugin/setup/team.hpp"
 #include "target.hpp"

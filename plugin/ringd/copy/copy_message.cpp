@@ -48,14 +48,6 @@ std::string encode(const copy_message& message) {
     return daemon::to_line(object);
 }
 
-std::optional<daemon_topic> topic_of_datagram(std::span<const std::byte> bytes) noexcept {
-    const std::string_view text(reinterpret_cast<const char*>(bytes.data()), bytes.size());
-    if (!text.starts_with('{')) {
-        return std::nullopt;
-    }
-    return text.starts_with(R"({"diskhb":"route")") ? daemon_topic::routes : daemon_topic::copy;
-}
-
 std::optional<copy_message> parse_copy_message(std::span<const std::byte> bytes) {
     if (bytes.size() > copy_message_bytes_max) {
         return std::nullopt;

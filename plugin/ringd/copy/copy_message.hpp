@@ -34,11 +34,6 @@ std::string encode(const copy_message& message);
 // Returns nullopt if the bytes are not a copy message.
 std::optional<copy_message> parse_copy_message(std::span<const std::byte> bytes);
 
-// The topic of a daemon message that arrived as a datagram, because some node does not support
-// daemon messages (see node::submit_daemon_message); nullopt for an IP packet, which never begins
-// with '{'.
-std::optional<daemon_topic> topic_of_datagram(std::span<const std::byte> bytes) noexcept;
-
 // The path on which a message arrived. Only on the ring is the sender certain to be the node named
 // in the message.
 enum class message_path : std::uint8_t { ring, network };

@@ -10,7 +10,6 @@
 #include "diskhb/statistics.hpp"
 #include "format/features.hpp"
 #include "plugin/config/ring_config.hpp"
-#include "plugin/ringd/tunnel/route_tunnel.hpp"
 #include "plugin/ringd/tunnel/tunnel.hpp"
 
 namespace diskhb::ringd {
@@ -23,8 +22,17 @@ struct ring_snapshot {
     std::optional<std::string> interface_error;
     std::string qdisc;
     control::replication_status copy;
-    std::optional<route_statistics> routed;  // nullopt if no route uses the ring
+    std::optional<control::named_counts> routed;  // nullopt if no route uses the ring
 };
+
+template <class Counter, class Values>
+control::named_counts counts_of(const Values& values, const char* (*name_of)(Counter) noexcept) {
+    control::named_counts counts;
+    for (std::size_t index = 0; index < values.size(); ++index) {
+        counts.emplace_back(name_of(static_cast<Counter>(index)), values[index]);
+    }
+    return counts;
+}
 
 inline std::vector<format::feature_voice> voices_of(const statistics& engine) {
     std::vector<format::feature_voice> voices;

@@ -11,7 +11,7 @@
 #include "format/features.hpp"
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/daemon/process.hpp"
-#include "plugin/ringd/copy/copy_message.hpp"
+#include "plugin/ringd/link/datagram_topic.hpp"
 
 namespace diskhb::ringd {
 
@@ -64,12 +64,11 @@ struct running_ring::shared_note {
     node_note note;
 };
 
-running_ring::running_ring(const ring_config& config, const daemon_config& whole,
-                           net::netlink& kernel, message_function on_message, spdlog::logger& log)
+running_ring::running_ring(const ring_config& config, net::netlink& kernel,
+                           message_function on_message, spdlog::logger& log)
     : config_(config),
       log_(log),
       interface_(config, kernel),
-      table_(whole.routes, config.interface, whole.node_id, whole.cluster_addresses),
       note_(std::make_shared<shared_note>()),
       tunnel_(config.interface, interface_.fd(), addresses_of(config), config.knet),
       engine_(config.volume, options_of(config, tunnel_, on_message,
@@ -79,60 +78,17 @@ running_ring::running_ring(const ring_config& config, const daemon_config& whole
                                         })),
       changes_(config) {
     report_ = interface_.check();
-    if (!table_.empty() || whole.peers.ring == config.interface) {
-        routed_ = std::make_unique<route_tunnel>(config, table_, peers_, kernel, routed_way());
-    }
     tunnel_.set_foreign([this, on_message = std::move(on_message)](
                             std::uint32_t from, std::span<const std::byte> packet) {
         if (const auto topic = topic_of_datagram(packet)) {
             on_message(from, *topic, packet);
             return true;
         }
-        const ring_datagram datagram = without_merged_head(packet);
-        if (const auto& relay = (home_ != nullptr ? home_ : this)->relay_;
-            relay && relay(from, datagram)) {
-            return true;
-        }
-        if (tunnel_.shuts_out(from)) {
-            return true;
-        }
-        if (home_ != nullptr && (!routed_ || home_->peers_.decide_inbound(from, datagram.bytes))) {
-            home_->routed_->deliver(from, datagram);
-            return true;
-        }
-        if (routed_) {
-            routed_->deliver(from, datagram);
-        }
-        return routed_ != nullptr;
+        return other_traffic_ && other_traffic_(from, packet);
     });
 }
 
-void running_ring::set_way(std::uint32_t node_id, running_ring& ring) {
-    const std::lock_guard guard(ways_lock_);
-    ways_[node_id] = &ring;
-}
-
-running_ring& running_ring::ring_to(std::uint32_t node_id) {
-    const std::lock_guard guard(ways_lock_);
-    const auto found = ways_.find(node_id);
-    return found == ways_.end() ? *this : *found->second;
-}
-
-packet_way running_ring::routed_way() {
-    return {[this](std::uint32_t to, std::span<const std::byte> datagram) {
-                if (tunnel_.shuts_out(to)) {
-                    return make_error_code(boost::system::errc::host_unreachable);
-                }
-                return way_to(to).submit(to, packet_type::routed, datagram);
-            },
-            [this](std::uint32_t by) { return way_to(by).unread_by(by); },
-            [this](std::uint32_t node_id) { return ring_to(node_id).are_merged_taken_.load(); }};
-}
-
 void running_ring::start() {
-    if (routed_) {
-        routed_->start();
-    }
     tunnel_.start(
         [this](std::uint32_t to, packet_type type, std::span<const std::byte> payload) {
             return engine_.submit(to, type, payload);
@@ -145,10 +101,6 @@ void running_ring::stop(std::chrono::milliseconds timeout) {
     engine_.stop(timeout);
     tunnel_.stop();
     interface_.release();
-    if (routed_) {
-        routed_->stop();
-        routed_->release();
-    }
 }
 
 void running_ring::set_note(const node_note& note) noexcept {
@@ -166,9 +118,6 @@ ring_snapshot running_ring::snapshot() const {
         now.interface_error = report_.errors.front();
     }
     now.qdisc = report_.qdisc;
-    if (routed_) {
-        now.routed = routed_->statistics();
-    }
     return now;
 }
 
@@ -201,17 +150,6 @@ void running_ring::check_interface() {
     follow_interface();
     for (const auto& repair : report_.repairs) {
         log_.warn("{}; repaired", repair);
-    }
-}
-
-void running_ring::check_route_interface() {
-    try {
-        if (routed_ && routed_->check()) {
-            log_.warn("interface {} was missing and has been recreated; repaired",
-                      config_.route_interface);
-        }
-    } catch (const setup_error& error) {
-        log_.error("{}", error.what());
     }
 }
 

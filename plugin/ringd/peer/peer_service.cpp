@@ -90,7 +90,7 @@ std::string route_error_text(const peer_path& path, int error) {
 peer_service::path_state::path_state(const peer_path& chosen)
     : path(chosen), first_token(random_incarnation() % (firewall_test_bit / 2)) {}
 
-peer_service::peer_service(boost::asio::io_context& loop, daemon_config& config, running_ring& ring,
+peer_service::peer_service(boost::asio::io_context& loop, daemon_config& config, ring_traffic& ring,
                            path_service& choice, const sensor& network, reconciler& shared,
                            net::netlink& kernel, spdlog::logger& log)
     : config_(config),
@@ -108,7 +108,7 @@ peer_service::peer_service(boost::asio::io_context& loop, daemon_config& config,
       inbox_(loop, peer_messages_most,
              [this](std::uint32_t from, auto bytes) { on_ring_probe(from, bytes); }) {}
 
-void peer_service::add_spare(running_ring& ring) {
+void peer_service::add_spare(ring_traffic& ring) {
     ring.deliver_peers_to(ring_);
     rings_.push_back(&ring);
 }
@@ -147,8 +147,8 @@ void peer_service::compare_hosts() {
         }
     }
     const node_note note = hosts_.compare(sensor_.latest(), notes_, confirmed);
-    for (running_ring* const ring : rings_) {
-        ring->set_note(note);
+    for (ring_traffic* const ring : rings_) {
+        ring->ring().set_note(note);
     }
 }
 
@@ -278,7 +278,7 @@ std::map<std::uint32_t, ring_view> peer_service::choose_rings() {
     const auto is_well = [](const auto& each) {
         return each.second.found.verdict.missed <= 1 && each.second.policy.network_answers();
     };
-    std::map<std::uint32_t, running_ring*> ways;
+    std::map<std::uint32_t, ring_traffic*> ways;
     notes_.clear();
     const bool is_needed = !std::ranges::all_of(paths_, is_well) || config_.paths.has_host_list() ||
                            ticks_ % upkeep_ticks == 0;
@@ -286,7 +286,7 @@ std::map<std::uint32_t, ring_view> peer_service::choose_rings() {
         return nodes;
     }
     beating_.clear();
-    for (running_ring* const ring : rings_) {
+    for (ring_traffic* const ring : rings_) {
         for (const auto& peer : ring->engine().statistics().peers) {
             const auto view =
                 peer.heard_ago < path_policy::falter ? ring_view::beating : ring_view::faltering;
@@ -303,7 +303,7 @@ std::map<std::uint32_t, ring_view> peer_service::choose_rings() {
     }
     for (const auto& [address, state] : paths_) {
         const auto node_id = state.path.node_id;
-        ring_.set_way(node_id, *ways.try_emplace(node_id, &ring_).first->second);
+        ring_.set_way(node_id, ways.try_emplace(node_id, &ring_).first->second->ring());
     }
     return nodes;
 }

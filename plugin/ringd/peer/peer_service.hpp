@@ -14,7 +14,7 @@
 #include "control/ring_status.hpp"
 #include "plugin/net/datagram_inbox.hpp"
 #include "plugin/ringd/kernel/reconciler.hpp"
-#include "plugin/ringd/link/running_ring.hpp"
+#include "plugin/ringd/link/ring_traffic.hpp"
 #include "plugin/ringd/path/path_service.hpp"
 #include "plugin/ringd/peer/floating_claims.hpp"
 #include "plugin/ringd/peer/host_watch.hpp"
@@ -30,12 +30,12 @@ class peer_service {
     // `ring` is the one that config.peers names. All arguments must outlive the use of the service.
     // It appends the paths that it finds to config.peers.paths, so that the sensor and the relay
     // treat them as those of peer_addresses.
-    peer_service(boost::asio::io_context& loop, daemon_config& config, running_ring& ring,
+    peer_service(boost::asio::io_context& loop, daemon_config& config, ring_traffic& ring,
                  path_service& choice, const sensor& network, reconciler& shared,
                  net::netlink& kernel, spdlog::logger& log);
 
     // A further ring, for when the first does not reach a node. Call before either starts.
-    void add_spare(running_ring& ring);
+    void add_spare(ring_traffic& ring);
     void start();
     // Call every peer_policy::step_interval, after the sensor's step.
     void tick();
@@ -95,9 +95,9 @@ class peer_service {
     void log_change(const path_state& state);
 
     daemon_config& config_;
-    running_ring& ring_;
+    ring_traffic& ring_;
     path_service& choice_;
-    std::vector<running_ring*> rings_{&ring_};
+    std::vector<ring_traffic*> rings_{&ring_};
     spdlog::logger& log_;
     peer_routes routes_;
     reconciler& reconciler_;

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/clock.hpp"
-#include "plugin/ringd/link/running_ring.hpp"
+#include "plugin/ringd/link/ring_traffic.hpp"
 #include "plugin/ringd/relay/relay_message.hpp"
 
 namespace diskhb::ringd {
@@ -16,7 +16,7 @@ struct relay_link {
     // The relay leaves this much of the window to `peers` and routes.
     static constexpr std::uint64_t window_kept = route_window::unread_most / 8;
 
-    running_ring& ring;
+    ring_traffic& ring;
     peer_traffic traffic{};
     std::atomic<std::uint64_t> dropped{0};
 

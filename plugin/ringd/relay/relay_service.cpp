@@ -40,7 +40,7 @@ bool is_on_link(const net::ip_address& address, const network_facts& port) {
 
 }  // namespace
 
-relay_service::relay_service(boost::asio::io_context& loop, running_ring& ring, const parts& others)
+relay_service::relay_service(boost::asio::io_context& loop, ring_traffic& ring, const parts& others)
     : the_(others),
       link_{ring},
       cut_(link_, others.inlet),
@@ -66,7 +66,7 @@ bool relay_service::on_datagram(std::uint32_t from, ring_datagram datagram) {
     const auto bytes = datagram.bytes;
     const auto kind = relay_kind_of(bytes);
     const bool is_packet = kind == relay_kind::inbound || kind == relay_kind::outbound;
-    if (is_packet && link_.ring.packets().shuts_out(from) && !is_relay_proof(*kind, bytes)) {
+    if (is_packet && link_.ring.ring().packets().shuts_out(from) && !is_relay_proof(*kind, bytes)) {
         return true;
     }
     bool is_passed = false;

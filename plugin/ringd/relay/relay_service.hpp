@@ -8,7 +8,7 @@
 
 #include "plugin/net/datagram_inbox.hpp"
 #include "plugin/ringd/kernel/reconciler.hpp"
-#include "plugin/ringd/link/running_ring.hpp"
+#include "plugin/ringd/link/ring_traffic.hpp"
 #include "plugin/ringd/path/path_service.hpp"
 #include "plugin/ringd/relay/cut_ports.hpp"
 #include "plugin/ringd/relay/lent_port.hpp"
@@ -31,7 +31,7 @@ class relay_service {
     };
 
     // `ring` is the one with `peers`. No ring may have started yet.
-    relay_service(boost::asio::io_context& loop, running_ring& ring, const parts& others);
+    relay_service(boost::asio::io_context& loop, ring_traffic& ring, const parts& others);
 
     // Call after each step of the sensor.
     void step();

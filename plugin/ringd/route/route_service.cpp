@@ -42,7 +42,7 @@ constexpr unsigned route_messages_most = 64;
 
 std::chrono::nanoseconds clock_now() { return std::chrono::nanoseconds(steady_ns()); }
 
-running_ring* ring_of(const std::vector<std::unique_ptr<running_ring>>& rings,
+ring_traffic* ring_of(const std::vector<std::unique_ptr<ring_traffic>>& rings,
                       const std::string& interface) {
     const auto found = std::find_if(rings.begin(), rings.end(), [&](const auto& ring) {
         return ring->config().interface == interface;
@@ -129,7 +129,7 @@ void add_carried(const net::ip_address& user, int ring_index, kernel_wish& all) 
 }  // namespace
 
 route_service::used_route::used_route(const route_config& route, std::size_t position,
-                                      const route_user& user, running_ring& over)
+                                      const route_user& user, ring_traffic& over)
     : config(&route),
       index(position),
       source(user.source),
@@ -138,7 +138,7 @@ route_service::used_route::used_route(const route_config& route, std::size_t pos
       interface(route.gateway_interface) {}
 
 route_service::route_service(asio::io_context& loop, const daemon_config& config,
-                             const std::vector<std::unique_ptr<running_ring>>& rings,
+                             const std::vector<std::unique_ptr<ring_traffic>>& rings,
                              const sensor& network, reconciler& shared, net::netlink& kernel,
                              spdlog::logger& log)
     : config_(config),
@@ -391,7 +391,7 @@ void route_service::send_messages() {
     }
 }
 
-void route_service::send_to(running_ring& ring, std::uint32_t node_id) {
+void route_service::send_to(ring_traffic& ring, std::uint32_t node_id) {
     route_message message;
     message.cluster_name = config_.cluster_name;
     message.from = config_.node_id;

@@ -19,7 +19,7 @@
 #include "plugin/net/datagram_inbox.hpp"
 #include "plugin/net/netlink.hpp"
 #include "plugin/ringd/kernel/reconciler.hpp"
-#include "plugin/ringd/link/running_ring.hpp"
+#include "plugin/ringd/link/ring_traffic.hpp"
 #include "plugin/ringd/route/route_message.hpp"
 #include "plugin/ringd/route/route_policy.hpp"
 #include "plugin/ringd/sense/sensor.hpp"
@@ -30,7 +30,7 @@ class route_service {
   public:
     // All arguments must outlive the service, except the elements of `rings`.
     route_service(boost::asio::io_context& loop, const daemon_config& config,
-                  const std::vector<std::unique_ptr<running_ring>>& rings, const sensor& network,
+                  const std::vector<std::unique_ptr<ring_traffic>>& rings, const sensor& network,
                   reconciler& shared, net::netlink& kernel, spdlog::logger& log);
 
     // Call after the first step of the sensor.
@@ -52,12 +52,12 @@ class route_service {
     // A route that this node uses.
     struct used_route {
         used_route(const route_config& route, std::size_t position, const route_user& user,
-                   running_ring& over);
+                   ring_traffic& over);
 
         const route_config* const config;
         const std::size_t index;  // index of the route in daemon_config::routes
         const net::ip_address source;
-        running_ring* const ring;
+        ring_traffic* const ring;
         route_policy policy;
         std::map<std::uint32_t, route_word> ready;  // last message from each carrier
         route_state sensed;
@@ -69,7 +69,7 @@ class route_service {
     struct carried_route {
         const route_config* config = nullptr;
         route_user user;
-        running_ring* ring = nullptr;
+        ring_traffic* ring = nullptr;
         route_word wanted;
         bool is_carried = false;
     };
@@ -94,11 +94,11 @@ class route_service {
 
     void on_message(std::uint32_t from, std::span<const std::byte> bytes);
     void send_messages();
-    void send_to(running_ring& ring, std::uint32_t node_id);
+    void send_to(ring_traffic& ring, std::uint32_t node_id);
     const char* name_of(std::uint32_t node_id) const;
 
     const daemon_config& config_;
-    const std::vector<std::unique_ptr<running_ring>>& rings_;
+    const std::vector<std::unique_ptr<ring_traffic>>& rings_;
     const sensor& sensor_;
     snapshot seen_;
     reconciler& reconciler_;
