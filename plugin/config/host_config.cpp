@@ -5,8 +5,8 @@
 
 #include <filesystem>
 
-#include "plugin/config/quorum_config.hpp"
 #include "plugin/config/ring_config.hpp"
+#include "plugin/control/quorum_status.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -61,7 +61,7 @@ std::vector<std::string> host_config::shared_volumes() const {
 }
 
 std::string host_config::quorum_socket() const {
-    return root["quorum"]["socket"].value_or(std::string(quorumd::quorum_socket_default));
+    return root["quorum"]["socket"].value_or(std::string(control::quorum_socket_default));
 }
 
 const host_config& host_config::with_ring() const {
@@ -106,31 +106,6 @@ host_config read_host_config_if_any(const std::string& path) {
     none.path = path;
     none.key.file = daemon::key_file_of(path);
     return none;
-}
-
-std::vector<std::string> refusals_of(const host_config& config,
-                                     const daemon::host_questions& host) {
-    std::vector<std::string> refusals;
-    const auto attempt = [&](bool is_configured, const auto& read) {
-        try {
-            if (is_configured) {
-                read();
-            }
-        } catch (const setup_error& problem) {
-            refusals.emplace_back(problem.what());
-        }
-    };
-    attempt(!config.rings.empty(), [&] { ringd::config_in(config.root, config.path, host); });
-    attempt(config.has_quorum, [&] {
-        const quorumd::quorum_host whole{host, quorumd::real_quorum_host().sbd_watchdog};
-        for (const auto& each : check(quorumd::config_in(config.root, config.path, whole))) {
-            if (each.how_bad == finding::severity::error) {
-                refusals.push_back(each.text);
-            }
-        }
-    });
-    attempt(true, [&] { daemon::refuse_invisible(config.path, config.shared_volumes()); });
-    return refusals;
 }
 
 }  // namespace diskhb::cli

@@ -61,8 +61,4 @@ host_config read_host_config(const std::string& path);
 // A file that does not exist configures nothing.
 host_config read_host_config_if_any(const std::string& path);
 
-// Why diskhbd or diskhb-quorumd would not start with this file on this host; empty if both would.
-// May resolve host names.
-std::vector<std::string> refusals_of(const host_config& config, const daemon::host_questions& host);
-
 }  // namespace diskhb::cli

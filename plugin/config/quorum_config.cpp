@@ -282,7 +282,7 @@ quorum_config config_in(const toml::table& root, const std::string& path, const 
     quorum_config config;
     config.path = path;
     config.corosync_conf_path = conf.path;
-    config.control_socket = daemon::read_socket(section, quorum_socket_default);
+    config.control_socket = daemon::read_socket(section, control::quorum_socket_default);
     config.cluster_name = conf.totem.cluster_name;
     config.key = daemon::key_in(root, path);
     config.node_id = local.node_id;
@@ -302,7 +302,7 @@ quorum_config config_in(const toml::table& root, const std::string& path, const 
     config.heuristics =
         read_heuristics(section.section("heuristics", "[quorum.heuristics]"), config.device);
     section.refuse_unknown_keys();
-    config.settings = config::settings_in(root);
+    config.settings = settings_in(root);
     std::erase_if(config.settings, [](const auto& each) {
         return !config::is_read_by(config::program::quorumd, each.first);
     });
@@ -332,6 +332,25 @@ control::quorum_timings status_of(const timings& times) {
             times.settle.count(),         times.margin.count(),       times.answer.count(),
             times.device_timeout.count(), times.sync_timeout.count(), recovery_max(times).count(),
             times.detection.count()};
+}
+
+config::settings settings_in(const toml::table& root) {
+    const auto number = [](auto value) { return std::to_string(value); };
+    const timings times;
+    auto all = config::settings_in(root);
+    for (const auto& [key, value] :
+         config::settings{{"quorum.drop_ms", number(times.drop.count())},
+                          {"quorum.heuristics.mode", "\"off\""},
+                          {"quorum.interval_ms", number(times.interval.count())},
+                          {"quorum.margin_ms", number(times.margin.count())},
+                          {"quorum.score", "0"},
+                          {"quorum.settle_ms", number(times.settle.count())},
+                          {"quorum.tie_breaker", "\"lowest\""}}) {
+        if (const auto found = all.find(key); found != all.end() && found->second == value) {
+            all.erase(found);
+        }
+    }
+    return all;
 }
 
 }  // namespace diskhb::quorumd

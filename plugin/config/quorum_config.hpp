@@ -22,7 +22,6 @@
 
 namespace diskhb::quorumd {
 
-inline constexpr const char* quorum_socket_default = "/run/diskhb/diskhb-quorumd.sock";
 inline constexpr std::uint32_t score_max = 1000000;
 
 struct heuristic {
@@ -127,5 +126,8 @@ std::string why_not_the_absent(const quorum_config& config,
                                const std::vector<std::uint32_t>& named);
 
 control::quorum_timings status_of(const timings& times);
+
+// As config::settings_in(), which does not know the defaults of [quorum].
+config::settings settings_in(const toml::table& root);
 
 }  // namespace diskhb::quorumd

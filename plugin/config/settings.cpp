@@ -10,7 +10,6 @@
 #include "base/printable.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/config/tuning_config.hpp"
-#include "plugin/rules/timing.hpp"
 
 namespace diskhb::config {
 namespace {
@@ -37,20 +36,12 @@ std::string default_of(const std::string& key) {
     static const settings defaults = [] {
         const auto number = [](auto value) { return std::to_string(value); };
         const ringd::route_config route;
-        const quorumd::timings times;
         return settings{
             {"control.request_port", number(ringd::request_port_default)},
             {"paths.avoid_faulty_network", "false"},
             {"paths.relay", "false"},
             {"paths.stop_deadline_s", number(ringd::path_rules().stop_deadline.count())},
             {"process.realtime", "\"auto\""},
-            {"quorum.drop_ms", number(times.drop.count())},
-            {"quorum.heuristics.mode", "\"off\""},
-            {"quorum.interval_ms", number(times.interval.count())},
-            {"quorum.margin_ms", number(times.margin.count())},
-            {"quorum.score", "0"},
-            {"quorum.settle_ms", number(times.settle.count())},
-            {"quorum.tie_breaker", "\"lowest\""},
             {"ring.interface", fmt::format("\"{}\"", ringd::interface_default)},
             {"ring.io", "\"auto\""},
             {"ring.max_iops", number(ringd::max_iops_default)},

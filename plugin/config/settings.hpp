@@ -16,7 +16,7 @@ using settings = std::map<std::string, std::string>;
 enum class program { diskhbd, copyd, quorumd };
 
 // Leaves out nodes and volumes: the daemons change those while they run, and they are compared by
-// what they name.
+// what they name. To compare the keys of [quorum], use quorumd::settings_in().
 settings settings_in(const toml::table& root);
 
 // What diskhbd has after a reload.

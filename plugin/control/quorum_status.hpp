@@ -9,6 +9,8 @@
 
 namespace diskhb::control {
 
+inline constexpr const char* quorum_socket_default = "/run/diskhb/diskhb-quorumd.sock";
+
 // A request to diskhb-quorumd to change its volumes.
 struct volumes_request {
     std::string verb = "volumes";

@@ -13,6 +13,7 @@
 #include "control/copy_status.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/config/host_list.hpp"
+#include "plugin/config/quorum_config.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/facts/cluster_survey.hpp"
@@ -199,8 +200,8 @@ std::optional<control::copy_daemon_status> ask_copyd(const host_config& config) 
 }
 
 void look_at_settings(const host_config& config, setup_check_facts& input) {
-    const auto compare = [&, file = config::settings_in(config.root)](config::program reader,
-                                                                      const auto& status) {
+    const auto compare = [&, file = quorumd::settings_in(config.root)](config::program reader,
+                                                                       const auto& status) {
         if (status) {
             std::ranges::move(health::compare_with_daemon(file, reader, *status),
                               std::back_inserter(input.of_host));

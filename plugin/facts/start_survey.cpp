@@ -7,6 +7,8 @@
 #include <filesystem>
 
 #include "device/same_place.hpp"
+#include "plugin/config/quorum_config.hpp"
+#include "plugin/config/ring_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/facts/quorum_survey.hpp"
 #include "plugin/host/address_conflict.hpp"
@@ -129,6 +131,31 @@ std::set<std::string> units_at_boot(const std::set<std::string>& units) {
 }
 
 }  // namespace
+
+std::vector<std::string> refusals_of(const host_config& config,
+                                     const daemon::host_questions& host) {
+    std::vector<std::string> refusals;
+    const auto attempt = [&](bool is_configured, const auto& read) {
+        try {
+            if (is_configured) {
+                read();
+            }
+        } catch (const setup_error& problem) {
+            refusals.emplace_back(problem.what());
+        }
+    };
+    attempt(!config.rings.empty(), [&] { ringd::config_in(config.root, config.path, host); });
+    attempt(config.has_quorum, [&] {
+        const quorumd::quorum_host whole{host, quorumd::real_quorum_host().sbd_watchdog};
+        for (const auto& each : check(quorumd::config_in(config.root, config.path, whole))) {
+            if (each.how_bad == finding::severity::error) {
+                refusals.push_back(each.text);
+            }
+        }
+    });
+    attempt(true, [&] { daemon::refuse_invisible(config.path, config.shared_volumes()); });
+    return refusals;
+}
 
 void survey_start(const host_config& config, bool is_watch, setup_check_facts& input) {
     auto host = daemon::real_host();

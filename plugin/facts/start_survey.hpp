@@ -7,6 +7,10 @@
 
 namespace diskhb::cli {
 
+// Why diskhbd or diskhb-quorumd would not start with this file on this host; empty if both would.
+// May resolve host names.
+std::vector<std::string> refusals_of(const host_config& config, const daemon::host_questions& host);
+
 // Adds refusals, gaps and volumes to the answers of the running daemons in `input`.
 void survey_start(const host_config& config, bool is_watch, setup_check_facts& input);
 

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "plugin/config/cluster_config.hpp"
+#include "plugin/config/quorum_config.hpp"
 
 namespace diskhb::health {
 namespace {
@@ -47,7 +48,7 @@ std::string restart_text(const config::settings& file, config::program reader) {
 
 std::optional<config::settings> settings_in_lines(const std::vector<std::string>& lines) {
     try {
-        return config::settings_in(
+        return quorumd::settings_in(
             daemon::parse_toml(fmt::format("{}\n", fmt::join(lines, "\n")), "diskhb.toml"));
     } catch (const setup_error&) {
         return std::nullopt;

@@ -40,7 +40,7 @@ int show(const quorum_config& config) {
 std::string socket_in(const std::string& path) {
     const auto root = daemon::parse_toml(daemon::read_text(path), path);
     auto section = daemon::top_of(root, path).section("quorum");
-    return daemon::read_socket(section, quorum_socket_default);
+    return daemon::read_socket(section, control::quorum_socket_default);
 }
 
 int run(const daemon::program_options& chosen) {

@@ -169,8 +169,8 @@ int quorum_daemon::run() {
     update_slots();
     // Beside another daemon, this one would take the device away before it finds its slot in use.
     std::error_code ignored;
-    const bool may_be_second = config_.control_socket != quorum_socket_default &&
-                               std::filesystem::exists(quorum_socket_default, ignored);
+    const bool may_be_second = config_.control_socket != control::quorum_socket_default &&
+                               std::filesystem::exists(control::quorum_socket_default, ignored);
     const bool may_count =
         config_.how == mode::tie_breaker || votes_in_file_ >= config_.nodes.size();
     if (may_count && !may_be_second) {

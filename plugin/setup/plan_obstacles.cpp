@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "plugin/facts/quorum_survey.hpp"
+#include "plugin/facts/start_survey.hpp"
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/former_rings.hpp"
 #include "plugin/setup/setup_quorum.hpp"

@@ -10,7 +10,7 @@
 #include "diskhb/copy.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/cli/common/verbs.hpp"
-#include "plugin/config/quorum_config.hpp"
+#include "plugin/control/quorum_status.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/host/daemon_status.hpp"
 #include "plugin/text/json_output.hpp"
@@ -19,7 +19,7 @@ namespace diskhb::cli {
 
 struct daemon_sockets {
     std::string ring = control_socket_default;
-    std::string quorum = quorumd::quorum_socket_default;
+    std::string quorum = control::quorum_socket_default;
 };
 
 // `sockets` must outlive the command.

@@ -28,7 +28,7 @@ namespace {
 
 struct quorum_command {
     std::string config = daemon::config_path_default;
-    std::string socket = quorumd::quorum_socket_default;
+    std::string socket = control::quorum_socket_default;
     std::vector<std::string> paths;
     std::string key;
     double timeout_s = 60;
@@ -196,7 +196,7 @@ void add_config_options(CLI::App& command, auto& options, bool asks_daemon) {
 
 verb add_override(CLI::App& parent) {
     auto options = std::make_shared<override_command>(
-        override_command{daemon::config_path_default, quorumd::quorum_socket_default, {}, 300});
+        override_command{daemon::config_path_default, control::quorum_socket_default, {}, 300});
     CLI::App* const command = parent.add_subcommand(
         "override", "Give the running nodes quorum, on your word that all others are off");
     command

@@ -99,7 +99,7 @@ TEST(quorum_config, fills_in_everything_from_corosync_conf) {
     EXPECT_EQ(config.cluster_name, "tide");
     EXPECT_EQ(config.node_id, 1U);
     EXPECT_EQ(config.nodes.size(), 4U);
-    EXPECT_EQ(config.control_socket, quorum_socket_default);
+    EXPECT_EQ(config.control_socket, control::quorum_socket_default);
     EXPECT_EQ(config.how, mode::last_man_standing);
     EXPECT_EQ(config.device.votes, 3U);
     EXPECT_EQ(config.times.device_timeout, milliseconds(10000));

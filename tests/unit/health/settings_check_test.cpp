@@ -49,7 +49,7 @@ quorumd::quorum_config quorum_daemon(const std::string& text) {
 }
 
 config::settings settings_of(const std::string& text) {
-    return config::settings_in(daemon::parse_toml(text, "d.toml"));
+    return quorumd::settings_in(daemon::parse_toml(text, "d.toml"));
 }
 
 // The status takes the way through JSON.
