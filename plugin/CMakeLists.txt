@@ -19,12 +19,208 @@ add_library(diskhb_cli STATIC)
 target_link_libraries(diskhb_cli PUBLIC diskhb_tools)
 
 # The largest targets come first, so that no processor idles at the end of the build.
-foreach(part cli ringd quorumd copyd control net corosync config host daemon text volume rules model
-        history health group facts watch drill setup)
-    add_subdirectory(${part})
-endforeach()
+target_sources(diskhb_cli PRIVATE
+    cli/common/copy_lag.cpp cli/common/page_file.cpp cli/common/since_option.cpp
+    cli/quorum/quorum_status_text.cpp cli/quorum/volume_change.cpp cli/report/local_report.cpp
+    cli/report/report_archive.cpp cli/report/saved_decisions.cpp cli/report/secret_filter.cpp
+    cli/ring/copy_attributes.cpp cli/ring/metrics.cpp
+    cli/ring/peer_text.cpp cli/ring/route_text.cpp cli/ring/top.cpp cli/volume/capture_file.cpp
+    cli/volume/measure_page.cpp cli/volume/pcapng.cpp cli/volume/slot_capture.cpp)
+
+add_executable(diskhb_command cli/main.cpp cli/verbs.cpp
+    cli/cluster/check_verb.cpp cli/cluster/history_verb.cpp
+    cli/cluster/drill_verb.cpp cli/cluster/setup_verb.cpp cli/cluster/verdict_verb.cpp cli/cluster/watch_verb.cpp
+    cli/quorum/override_verb.cpp cli/quorum/quorum_verb.cpp cli/report/report_verb.cpp cli/ring/copy_verb.cpp
+    cli/ring/maintenance_verb.cpp cli/ring/metrics_verb.cpp cli/ring/ping_verb.cpp cli/ring/status_verb.cpp
+    cli/ring/top_verb.cpp cli/volume/capture_verb.cpp cli/volume/dump_verb.cpp cli/volume/format_verb.cpp
+    cli/volume/info_verb.cpp cli/volume/measure_verb.cpp cli/volume/slot_verb.cpp)
+set_target_properties(diskhb_command PROPERTIES OUTPUT_NAME diskhb)
+target_link_libraries(diskhb_command PRIVATE diskhb_cli CLI11::CLI11)
+install(TARGETS diskhb_command DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
+add_library(diskhb_ringd_choice STATIC
+    ringd/choice/blame_policy.cpp ringd/choice/cluster_map.cpp ringd/choice/copy_policy.cpp ringd/choice/flow_judge.cpp ringd/choice/network_judge.cpp
+    ringd/choice/closing_policy.cpp ringd/choice/path_policy.cpp ringd/choice/quorum_forecast.cpp ringd/choice/receipt.cpp
+    ringd/choice/side_ranking.cpp ringd/choice/split_evidence.cpp ringd/sense/client_evidence.cpp
+    ringd/sense/host_sensor.cpp ringd/sense/host_signs.cpp ringd/sense/inquiry.cpp ringd/sense/relay_proof.cpp ringd/sense/sensed_network.cpp)
+target_include_directories(diskhb_ringd_choice PUBLIC ${PROJECT_SOURCE_DIR})
+target_link_libraries(diskhb_ringd_choice PUBLIC diskhb_internal diskhb_net)
+
+add_library(diskhb_ringd_replay STATIC
+    ringd/replay/decision_store.cpp ringd/replay/path_recorder.cpp ringd/replay/reason_watch.cpp ringd/replay/step_tape.cpp
+    ringd/relay/relay_policy.cpp ringd/relay/relay_recorder.cpp)
+target_link_libraries(diskhb_ringd_replay PUBLIC diskhb_common)
+
+add_library(diskhb_ringd_tunnel STATIC
+    ringd/tunnel/route_table.cpp ringd/tunnel/route_tunnel.cpp ringd/tunnel/tun_device.cpp ringd/tunnel/tun_reader.cpp
+    ringd/tunnel/packet_sender.cpp ringd/tunnel/peer_table.cpp ringd/tunnel/tunnel.cpp)
+target_link_libraries(diskhb_ringd_tunnel PUBLIC diskhb_common)
+
+add_library(diskhb_ringd STATIC
+    ringd/config/node_list.cpp ringd/config/running_addresses.cpp ringd/config/running_settings.cpp
+    ringd/copy/copy_command.cpp ringd/copy/copy_message.cpp ringd/copy/copy_network.cpp ringd/copy/copy_report.cpp
+    ringd/copy/copy_runner.cpp ringd/copy/copy_service.cpp
+    ringd/episode/episode_finder.cpp ringd/episode/episode_journal.cpp ringd/episode/episode_list.cpp ringd/episode/episode_service.cpp
+    ringd/episode/nic_signs.cpp ringd/episode/node_signs.cpp ringd/episode/pair_signs.cpp ringd/episode/ring_sights.cpp ringd/episode/scene.cpp
+    ringd/episode/sign.cpp
+    ringd/kernel/detour_table.cpp ringd/kernel/netfilter_socket.cpp ringd/kernel/reconciler.cpp ringd/kernel/table_keeper.cpp
+    ringd/kernel/chain_reader.cpp ringd/kernel/evaded_filters.cpp ringd/kernel/wish.cpp
+    ringd/link/change_log.cpp ringd/link/last_resort.cpp ringd/link/ring_interface.cpp ringd/link/ring_traffic.cpp ringd/link/running_ring.cpp
+    ringd/route/route_message.cpp ringd/route/route_service.cpp
+    ringd/tap/packet_log.cpp ringd/tap/packet_tap.cpp ringd/tap/tap_table.cpp ringd/tap/tapped_flow.cpp
+    ringd/sense/link_monitor.cpp ringd/sense/network_watch.cpp ringd/sense/peer_probe.cpp ringd/sense/probe_socket.cpp ringd/sense/roll_call.cpp
+    ringd/sense/forwarding_watch.cpp ringd/sense/host_reader.cpp ringd/sense/reading_plan.cpp ringd/sense/sensor.cpp ringd/sense/snapshot.cpp
+    ringd/path/flow_watch.cpp ringd/path/link_muter.cpp ringd/path/manager_watch.cpp ringd/path/path_report.cpp ringd/path/path_service.cpp
+    ringd/path/loss_proof.cpp ringd/path/loss_report.cpp ringd/path/services_report.cpp
+    ringd/peer/floating_claims.cpp ringd/peer/host_policy.cpp ringd/peer/host_watch.cpp
+    ringd/peer/own_subnets.cpp ringd/peer/shared_subnets.cpp ringd/peer/subnet_list.cpp ringd/peer/subnet_survey.cpp ringd/peer/subnet_watch.cpp
+    ringd/peer/peer_policy.cpp ringd/peer/peer_routes.cpp ringd/peer/peer_service.cpp
+    ringd/relay/address_claims.cpp ringd/relay/cut_ports.cpp ringd/relay/lent_port.cpp
+    ringd/relay/next_hops.cpp ringd/relay/relay_report.cpp ringd/relay/port_inlet.cpp ringd/relay/relay_message.cpp ringd/relay/relay_service.cpp
+    ringd/control_protocol.cpp ringd/daemon.cpp)
+target_link_libraries(diskhb_ringd PUBLIC diskhb_ringd_replay diskhb_ringd_tunnel)
+
+add_executable(diskhbd ringd/main.cpp)
+target_link_libraries(diskhbd PRIVATE diskhb_ringd)
+install(TARGETS diskhbd DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
+
+add_library(diskhb_quorumd_lease STATIC
+    quorumd/lease/block_chain.cpp quorumd/lease/clock_witness.cpp quorumd/lease/former_grant.cpp quorumd/lease/lease.cpp
+    quorumd/lease/lease_features.cpp quorumd/lease/lease_policy.cpp quorumd/lease/lease_safety.cpp
+    quorumd/lease/neighbour.cpp quorumd/lease/neighbourhood.cpp quorumd/lease/own_blocks.cpp
+    quorumd/lease/own_grant.cpp quorumd/lease/poll_plan.cpp quorumd/lease/standing_vote.cpp
+    quorumd/lease/succession.cpp
+    quorumd/lease/table_reader.cpp quorumd/lease/volume_agreement.cpp quorumd/lease/volume_change.cpp
+    quorumd/lease/vote_right.cpp quorumd/lease/withdrawal.cpp
+    quorumd/volume/volume_claims.cpp quorumd/volume/volume_guard.cpp)
+target_include_directories(diskhb_quorumd_lease PUBLIC ${PROJECT_SOURCE_DIR})
+target_link_libraries(diskhb_quorumd_lease PUBLIC diskhb_internal)
+
+target_sources(diskhb_common PRIVATE quorumd/quorum_log.cpp quorumd/quorum_status.cpp)
+
+add_library(diskhb_quorumd STATIC
+    quorumd/heuristics.cpp quorumd/quorum_daemon.cpp quorumd/quorum_daemon_override.cpp quorumd/quorum_daemon_reload.cpp
+    quorumd/volume_check.cpp quorumd/volume/state_file.cpp
+    quorumd/volume/disk_thread.cpp quorumd/volume/disk_volume.cpp quorumd/volume/grant_memory.cpp quorumd/volume/mismatch_file.cpp
+    quorumd/vote/process_watch.cpp quorumd/vote/settings_watch.cpp quorumd/vote/vote_session.cpp quorumd/vote/vote_thread.cpp
+    quorumd/vote/word_exchange.cpp)
+target_link_libraries(diskhb_quorumd PUBLIC diskhb_common)
+
+add_executable(diskhb-quorumd quorumd/main.cpp)
+target_link_libraries(diskhb-quorumd PRIVATE diskhb_quorumd)
+install(TARGETS diskhb-quorumd DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
+add_library(diskhb_copyd STATIC copyd/copy_daemon.cpp copyd/target_check.cpp)
+target_link_libraries(diskhb_copyd PUBLIC diskhb_ringd)
+
+add_executable(diskhb-copyd copyd/main.cpp)
+target_link_libraries(diskhb-copyd PRIVATE diskhb_copyd)
+install(TARGETS diskhb-copyd DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
+add_executable(diskhb_schema control/schema.cpp)
+target_link_libraries(diskhb_schema PRIVATE diskhb_internal nlohmann_json::nlohmann_json)
+target_include_directories(diskhb_schema PRIVATE ${PROJECT_SOURCE_DIR})
+target_compile_options(diskhb_schema PRIVATE -Og)  # compiles fastest
+add_custom_command(TARGET diskhb_schema POST_BUILD
+    COMMAND diskhb_schema ${PROJECT_BINARY_DIR}/schema VERBATIM)
+install(DIRECTORY ${PROJECT_BINARY_DIR}/schema
+    DESTINATION ${CMAKE_INSTALL_DATADIR}/diskhb COMPONENT diskhb)
+add_library(diskhb_net STATIC
+    net/bound_sockets.cpp net/datagram_inbox.cpp net/host_listener.cpp net/icmp_echo.cpp net/ip_address.cpp net/ip_prefix.cpp net/netlink.cpp
+    net/floating.cpp net/neighbour_packet.cpp net/neighbour_socket.cpp net/netlink_thread.cpp net/network_use.cpp net/offload.cpp net/packet.cpp net/ping_socket.cpp net/ports.cpp
+    net/probe_senders.cpp net/raw_io.cpp net/udp_packet.cpp
+    net/host_reading.cpp net/netlink_reply.cpp net/storage_use.cpp net/widest_routes.cpp)
+target_include_directories(diskhb_net PUBLIC ${PROJECT_SOURCE_DIR})
+target_link_libraries(diskhb_net PUBLIC diskhb_internal PkgConfig::mnl)
+target_sources(diskhb_common PRIVATE
+    corosync/conf/conf_text.cpp corosync/conf/corosync_conf.cpp corosync/conf/link_roles.cpp corosync/conf/local_node.cpp
+    corosync/conf/iops_advice.cpp corosync/conf/timer_advice.cpp)
+
+target_sources(diskhb_common PRIVATE
+    corosync/cfg.cpp corosync/cmap.cpp corosync/connection.cpp corosync/cpg.cpp corosync/cs_error.cpp corosync/link_states.cpp corosync/node_paths.cpp corosync/quorum.cpp
+    corosync/votequorum.cpp corosync/maintenance_group.cpp corosync/held_requests.cpp corosync/process_id.cpp)
+target_sources(diskhb_common PRIVATE
+    config/cluster_config.cpp config/host_config.cpp config/host_list.cpp config/path_config.cpp config/peer_config.cpp config/quorum_config.cpp
+    config/quorum_rules.cpp config/ring_config.cpp config/route_config.cpp config/sbd_settings.cpp config/settings.cpp
+    config/toml_section.cpp config/tuning_config.cpp config/volume_roles.cpp)
+target_sources(diskhb_common PRIVATE
+    host/address_conflict.cpp host/child_process.cpp host/corosync_answer.cpp host/drill_mark.cpp host/file.cpp host/firewall_reader.cpp
+    host/network_record.cpp host/path_silence.cpp host/peer_obstacles.cpp host/programs.cpp host/relay_scope.cpp host/service_account.cpp
+    host/volume_check.cpp)
+target_sources(diskhb_tools PRIVATE
+    host/daemon_status.cpp host/dlm.cpp host/key_maker.cpp host/last_drill.cpp host/pacemaker_answer.cpp
+    host/pacemaker_health.cpp host/record_file.cpp host/remote.cpp host/state_file.cpp)
+target_compile_definitions(diskhb_tools PUBLIC DISKHB_LIBEXEC_DIR="${DISKHB_LIBEXEC_DIR}")
+target_sources(diskhb_common PRIVATE
+    daemon/control_call.cpp daemon/control_reply.cpp daemon/control_server.cpp daemon/log_level.cpp daemon/main_loop.cpp
+    daemon/maintenance.cpp daemon/process.cpp daemon/program.cpp daemon/startup_wait.cpp)
+target_sources(diskhb_tools PRIVATE
+    text/chart.cpp text/json_output.cpp text/page.cpp text/path_text.cpp text/reply_text.cpp text/table.cpp text/text.cpp)
+target_sources(diskhb_tools PRIVATE
+    volume/device_facts.cpp volume/live_nodes.cpp volume/quorum_report.cpp volume/slot_change.cpp volume/slot_plan.cpp volume/slot_report.cpp
+    volume/unknown_data.cpp volume/volume_access.cpp volume/volume_meter.cpp volume/volume_text.cpp)
+target_sources(diskhb_common PRIVATE volume/device_identity.cpp)
+target_sources(diskhb_quorumd_lease PRIVATE rules/majority.cpp rules/node_slots.cpp rules/partition.cpp rules/timing.cpp rules/volume_relation.cpp)
+target_sources(diskhb_ringd_choice PRIVATE
+    rules/network_view.cpp rules/outage_cleanup.cpp rules/path_view.cpp rules/standby_policy.cpp)
+target_sources(diskhb_tools PRIVATE rules/action_episodes.cpp rules/agent_values.cpp rules/attribute_policy.cpp)
+target_sources(diskhb_common PRIVATE model/firewall.cpp model/firewall_rule.cpp)
+target_sources(diskhb_tools PRIVATE model/episode_book.cpp model/event_text.cpp model/group_message.cpp model/interconnect.cpp
+    model/pacemaker_agents.cpp
+    model/pacemaker_fencing.cpp model/pacemaker_nodes.cpp model/pacemaker_resources.cpp model/stop_timeouts.cpp model/storage_facts.cpp model/xml.cpp)
+target_sources(diskhb_cli PRIVATE
+    history/grouping.cpp history/history_text.cpp history/merge.cpp history/outage_story.cpp history/outages.cpp history/present.cpp history/topics.cpp history/words.cpp)
+target_sources(diskhb_cli PRIVATE
+    health/cib.cpp health/cluster_check.cpp health/cluster_picture.cpp health/dlm_check.cpp health/drill_check.cpp
+    health/faults.cpp health/findings.cpp health/maintenance_check.cpp
+    health/network_needs.cpp health/host_protection.cpp health/layout.cpp health/layout_gaps.cpp health/protection.cpp health/quorum_check.cpp health/quorum_waits.cpp health/relay_firewall.cpp
+    health/reboot_check.cpp health/seal_check.cpp health/service_check.cpp health/settings_check.cpp health/setup_check.cpp health/stonith_check.cpp health/verdict.cpp
+    health/warnings.cpp health/watchdog_check.cpp)
+target_sources(diskhb_tools PRIVATE
+    group/corosync_client.cpp group/cut_guard.cpp group/drill_participant.cpp group/network_cut.cpp group/stream_record.cpp group/tcp_streams.cpp)
+target_sources(diskhb_cli PRIVATE group/cluster_session.cpp group/cluster_status.cpp group/group_agent.cpp group/own_record.cpp
+    group/record_exchange.cpp)
+target_sources(diskhb_cli PRIVATE
+    facts/cluster_survey.cpp facts/network_users.cpp facts/node_survey.cpp facts/quorum_survey.cpp facts/service_survey.cpp
+    facts/protection_survey.cpp facts/relay_survey.cpp facts/start_survey.cpp)
+target_sources(diskhb_tools PRIVATE watch/alarm_gate.cpp watch/event_hook.cpp)
+target_sources(diskhb_cli PRIVATE watch/action_event.cpp watch/level_server.cpp watch/record_keeper.cpp watch/record_store.cpp watch/watcher.cpp)
+target_sources(diskhb_tools PRIVATE drill/drill_page.cpp drill/drill_script.cpp drill/drill_text.cpp drill/drill_trace.cpp)
+target_sources(diskhb_cli PRIVATE drill/drill_run.cpp)
+target_sources(diskhb_cli PRIVATE
+    setup/agent_removal.cpp setup/conf_agreement.cpp setup/conf_edit.cpp setup/conf_steps.cpp setup/config_edit.cpp setup/firewall_plan.cpp
+    setup/former_name.cpp setup/former_rings.cpp
+    setup/growth.cpp setup/job_process.cpp setup/node_supply.cpp setup/plan_facts.cpp setup/plan_obstacles.cpp setup/plan_words.cpp
+    setup/planned_conf.cpp setup/planned_config.cpp setup/relay_plan.cpp setup/ring_place.cpp setup/service_plan.cpp setup/setup_job.cpp
+    setup/setup_plan.cpp setup/setup_quorum.cpp setup/setup_requirements.cpp setup/setup_slots.cpp setup/setup_steps.cpp
+    setup/setup_survey.cpp setup/sites.cpp setup/team.cpp setup/volume_survey.cpp setup/wanted_layout.cpp setup/wanted_rings.cpp)
 if(DISKHB_WITH_PACEMAKER)
-    add_subdirectory(pacemaker)
+pkg_check_modules(pacemaker_api REQUIRED IMPORTED_TARGET
+    pacemaker-cib pacemaker libxml-2.0)
+
+add_executable(diskhb-pacemaker-state pacemaker/pacemaker_state.cpp)
+each_by_itself(pacemaker/pacemaker_state.cpp)
+set_target_properties(diskhb-pacemaker-state PROPERTIES OUTPUT_NAME pacemaker-state)
+target_include_directories(diskhb-pacemaker-state PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/diskhb)
+target_link_libraries(diskhb-pacemaker-state PRIVATE
+    diskhb_tools Boost::headers PkgConfig::pacemaker_api nlohmann_json::nlohmann_json)
+target_compile_definitions(diskhb-pacemaker-state PRIVATE PCMK_ALLOW_DEPRECATED=0)
+target_link_options(diskhb-pacemaker-state PRIVATE -Wl,--as-needed)
+install(TARGETS diskhb-pacemaker-state DESTINATION ${DISKHB_LIBEXEC_DIR}
+    COMPONENT resource-agents)
+
+pkg_check_modules(glib REQUIRED IMPORTED_TARGET glib-2.0)
+pkg_check_modules(pacemaker_fencing REQUIRED IMPORTED_TARGET pacemaker-fencing)
+add_executable(diskhb-standby pacemaker/action_reporter.cpp pacemaker/address_sweeper.cpp pacemaker/agent_files.cpp pacemaker/attribute_writer.cpp
+    pacemaker/cib_connection.cpp pacemaker/diskhbd_link.cpp pacemaker/episode_sender.cpp pacemaker/fencer_connection.cpp pacemaker/fencing_reader.cpp
+    pacemaker/former_keeper.cpp pacemaker/idle_question.cpp pacemaker/pacemaker_view.cpp pacemaker/result_cleaner.cpp
+    pacemaker/standby_keeper.cpp pacemaker/standby_main.cpp pacemaker/transition_delay.cpp pacemaker/unit_memory.cpp)
+each_by_itself(pacemaker/cib_connection.cpp pacemaker/fencer_connection.cpp)
+set_source_files_properties(pacemaker/cib_connection.cpp pacemaker/fencer_connection.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+target_include_directories(diskhb-standby PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/diskhb)
+target_link_libraries(diskhb-standby PRIVATE diskhb_tools PkgConfig::pacemaker_api
+    PkgConfig::pacemaker_fencing PkgConfig::glib)
+target_link_options(diskhb-standby PRIVATE -Wl,--as-needed)
+optimize_less(-Og diskhb-standby)
+use_headers(diskhb_plugin_headers diskhb-standby)
+install(TARGETS diskhb-standby DESTINATION ${DISKHB_LIBEXEC_DIR} COMPONENT resource-agents)
 endif()
 set(daemons diskhb_ringd diskhb_ringd_replay diskhb_quorumd diskhb_copyd)
 set(common_and_mains diskhb_common diskhbd diskhb-quorumd diskhb-copyd)

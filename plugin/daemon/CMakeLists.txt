@@ -1,5 +1,0 @@
-# SPDX-License-Identifier: BSD-3-Clause
-# Code that all daemons share: main loop, control socket, start-up.
-target_sources(diskhb_common PRIVATE
-    control_call.cpp control_reply.cpp control_server.cpp log_level.cpp main_loop.cpp
-    maintenance.cpp process.cpp program.cpp startup_wait.cpp)
