@@ -39,7 +39,7 @@ target_link_libraries(diskhb_command PRIVATE diskhb_cli CLI11::CLI11)
 install(TARGETS diskhb_command DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
 add_library(diskhb_ringd_choice STATIC
     ringd/choice/blame_policy.cpp ringd/choice/cluster_map.cpp ringd/choice/copy_policy.cpp ringd/choice/flow_judge.cpp ringd/choice/network_judge.cpp
-    ringd/choice/closing_policy.cpp ringd/choice/path_policy.cpp ringd/choice/quorum_forecast.cpp ringd/choice/receipt.cpp
+    ringd/choice/closing_policy.cpp ringd/choice/path_policy.cpp ringd/choice/quorum_forecast.cpp notes/receipt.cpp
     ringd/choice/side_ranking.cpp ringd/choice/split_evidence.cpp ringd/sense/client_evidence.cpp
     ringd/sense/host_sensor.cpp ringd/sense/host_signs.cpp ringd/sense/inquiry.cpp ringd/sense/relay_proof.cpp ringd/sense/sensed_network.cpp)
 target_include_directories(diskhb_ringd_choice PUBLIC ${PROJECT_SOURCE_DIR})
@@ -62,8 +62,8 @@ add_library(diskhb_ringd STATIC
     ringd/episode/episode_finder.cpp ringd/episode/episode_journal.cpp ringd/episode/episode_list.cpp ringd/episode/episode_service.cpp
     ringd/episode/nic_signs.cpp ringd/episode/node_signs.cpp ringd/episode/pair_signs.cpp ringd/episode/ring_sights.cpp ringd/episode/scene.cpp
     ringd/episode/sign.cpp
-    ringd/kernel/detour_table.cpp ringd/kernel/netfilter_socket.cpp ringd/kernel/reconciler.cpp ringd/kernel/table_keeper.cpp
-    ringd/kernel/chain_reader.cpp ringd/kernel/evaded_filters.cpp ringd/kernel/wish.cpp
+    firewall/detour_table.cpp firewall/netfilter_socket.cpp ringd/kernel/reconciler.cpp firewall/table_keeper.cpp
+    firewall/chain_reader.cpp firewall/evaded_filters.cpp firewall/wish.cpp
     ringd/link/change_log.cpp ringd/link/last_resort.cpp ringd/link/ring_interface.cpp ringd/link/ring_traffic.cpp ringd/link/running_ring.cpp
     ringd/route/route_message.cpp ringd/route/route_service.cpp
     ringd/tap/packet_log.cpp ringd/tap/packet_tap.cpp ringd/tap/tap_table.cpp ringd/tap/tapped_flow.cpp
@@ -141,8 +141,8 @@ target_sources(diskhb_common PRIVATE
     config/quorum_rules.cpp config/ring_config.cpp config/route_config.cpp config/sbd_settings.cpp config/settings.cpp
     config/toml_section.cpp config/tuning_config.cpp config/volume_roles.cpp)
 target_sources(diskhb_common PRIVATE
-    host/address_conflict.cpp host/child_process.cpp host/corosync_answer.cpp host/drill_mark.cpp host/file.cpp host/firewall_reader.cpp
-    host/network_record.cpp host/path_silence.cpp host/peer_obstacles.cpp host/programs.cpp host/relay_scope.cpp host/service_account.cpp
+    host/address_conflict.cpp host/child_process.cpp host/corosync_answer.cpp host/drill_mark.cpp host/file.cpp firewall/firewall_reader.cpp
+    host/network_record.cpp host/path_silence.cpp firewall/peer_obstacles.cpp host/programs.cpp host/relay_scope.cpp host/service_account.cpp
     host/volume_check.cpp)
 target_sources(diskhb_tools PRIVATE
     host/daemon_status.cpp host/dlm.cpp host/key_maker.cpp host/last_drill.cpp host/pacemaker_answer.cpp
@@ -159,9 +159,9 @@ target_sources(diskhb_tools PRIVATE
 target_sources(diskhb_common PRIVATE volume/device_identity.cpp)
 target_sources(diskhb_quorumd_lease PRIVATE rules/majority.cpp rules/node_slots.cpp rules/partition.cpp rules/timing.cpp rules/volume_relation.cpp)
 target_sources(diskhb_ringd_choice PRIVATE
-    rules/network_view.cpp rules/outage_cleanup.cpp rules/path_view.cpp rules/standby_policy.cpp)
+    notes/network_view.cpp rules/outage_cleanup.cpp notes/path_view.cpp rules/standby_policy.cpp)
 target_sources(diskhb_tools PRIVATE rules/action_episodes.cpp rules/agent_values.cpp rules/attribute_policy.cpp)
-target_sources(diskhb_common PRIVATE model/firewall.cpp model/firewall_rule.cpp)
+target_sources(diskhb_common PRIVATE firewall/firewall.cpp firewall/firewall_rule.cpp)
 target_sources(diskhb_tools PRIVATE model/episode_book.cpp model/event_text.cpp model/group_message.cpp model/interconnect.cpp
     model/pacemaker_agents.cpp
     model/pacemaker_fencing.cpp model/pacemaker_nodes.cpp model/pacemaker_resources.cpp model/stop_timeouts.cpp model/storage_facts.cpp model/xml.cpp)
@@ -185,7 +185,7 @@ target_sources(diskhb_cli PRIVATE watch/action_event.cpp watch/level_server.cpp 
 target_sources(diskhb_tools PRIVATE drill/drill_page.cpp drill/drill_script.cpp drill/drill_text.cpp drill/drill_trace.cpp)
 target_sources(diskhb_cli PRIVATE drill/drill_run.cpp)
 target_sources(diskhb_cli PRIVATE
-    setup/agent_removal.cpp setup/conf_agreement.cpp setup/conf_edit.cpp setup/conf_steps.cpp setup/config_edit.cpp setup/firewall_plan.cpp
+    setup/agent_removal.cpp setup/conf_agreement.cpp setup/conf_edit.cpp setup/conf_steps.cpp setup/config_edit.cpp firewall/setup/firewall_plan.cpp
     setup/former_name.cpp setup/former_rings.cpp
     setup/growth.cpp setup/job_process.cpp setup/node_supply.cpp setup/plan_facts.cpp setup/plan_obstacles.cpp setup/plan_words.cpp
     setup/planned_conf.cpp setup/planned_config.cpp setup/relay_plan.cpp setup/ring_place.cpp setup/service_plan.cpp setup/setup_job.cpp

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "plugin/rules/path_view.hpp"
+#include "plugin/notes/path_view.hpp"
 
 namespace diskhb::ringd {
 

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "base/owned_fd.hpp"
-#include "plugin/model/answers.hpp"
+#include "plugin/control/answers.hpp"
 
 namespace diskhb::daemon {
 

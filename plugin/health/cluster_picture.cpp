@@ -6,10 +6,10 @@
 #include <algorithm>
 
 #include "format/program_version.hpp"
+#include "plugin/control/answers.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/health/seal_check.hpp"
 #include "plugin/health/verdict.hpp"
-#include "plugin/model/answers.hpp"
 #include "plugin/text/path_text.hpp"
 
 namespace diskhb::cli {

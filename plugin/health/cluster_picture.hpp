@@ -4,13 +4,13 @@
 #pragma once
 
 #include "control/ring_status.hpp"
+#include "plugin/control/answers.hpp"
 #include "plugin/control/episode.hpp"
 #include "plugin/control/finding.hpp"
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/control/setup_output.hpp"
 #include "plugin/health/faults.hpp"
 #include "plugin/history/present.hpp"
-#include "plugin/model/answers.hpp"
 #include "plugin/model/event_text.hpp"
 #include "plugin/model/group_message.hpp"
 

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "plugin/control/answers.hpp"
+#include "plugin/firewall/firewall.hpp"
 #include "plugin/health/findings.hpp"
-#include "plugin/model/answers.hpp"
-#include "plugin/model/firewall.hpp"
 
 namespace diskhb::cli {
 

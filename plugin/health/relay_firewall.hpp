@@ -9,7 +9,7 @@
 #include "plugin/config/host_config.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/control/finding.hpp"
-#include "plugin/model/firewall.hpp"
+#include "plugin/firewall/firewall.hpp"
 #include "plugin/net/netlink.hpp"
 
 namespace diskhb::cli {

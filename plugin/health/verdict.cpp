@@ -6,8 +6,8 @@
 
 #include <algorithm>
 
+#include "plugin/control/answers.hpp"
 #include "plugin/corosync/node_paths.hpp"
-#include "plugin/model/answers.hpp"
 #include "plugin/model/proven_loss.hpp"
 #include "plugin/text/path_text.hpp"
 #include "plugin/text/text.hpp"

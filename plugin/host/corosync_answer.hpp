@@ -7,9 +7,9 @@
 #include <optional>
 #include <set>
 
+#include "plugin/control/answers.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/corosync/link_states.hpp"
-#include "plugin/model/answers.hpp"
 
 namespace diskhb::cli {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "control/record.hpp"
-#include "plugin/model/answers.hpp"
+#include "plugin/control/answers.hpp"
 
 namespace diskhb::cli {
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "plugin/model/answers.hpp"
+#include "plugin/control/answers.hpp"
 
 namespace diskhb::cli {
 

@@ -17,8 +17,8 @@
 #include <variant>
 #include <vector>
 
+#include "plugin/control/answers.hpp"
 #include "plugin/corosync/cpg.hpp"
-#include "plugin/model/answers.hpp"
 #include "plugin/model/interconnect.hpp"
 
 namespace diskhb::drill {

@@ -12,11 +12,11 @@
 #include "plugin/daemon/process.hpp"
 #include "plugin/daemon/program.hpp"
 #include "plugin/daemon/startup_wait.hpp"
+#include "plugin/firewall/firewall_reader.hpp"
+#include "plugin/firewall/peer_obstacles.hpp"
 #include "plugin/host/address_conflict.hpp"
 #include "plugin/host/corosync_answer.hpp"
-#include "plugin/host/firewall_reader.hpp"
 #include "plugin/host/key_maker.hpp"
-#include "plugin/host/peer_obstacles.hpp"
 #include "plugin/host/volume_check.hpp"
 #include "plugin/ringd/daemon.hpp"
 

@@ -8,7 +8,7 @@
 #include <map>
 #include <optional>
 
-#include "plugin/rules/path_view.hpp"
+#include "plugin/notes/path_view.hpp"
 
 namespace diskhb::ringd {
 

@@ -9,9 +9,9 @@
 
 #include "plugin/config/host_config.hpp"
 #include "plugin/facts/node_survey.hpp"
+#include "plugin/firewall/firewall.hpp"
 #include "plugin/health/layout_gaps.hpp"
 #include "plugin/health/quorum_check.hpp"
-#include "plugin/model/firewall.hpp"
 #include "plugin/model/relay_interface.hpp"
 #include "plugin/net/network_use.hpp"
 #include "plugin/setup/conf_edit.hpp"

@@ -13,12 +13,12 @@
 #include "plugin/net/neighbour_packet.hpp"
 #include "plugin/net/offload.hpp"
 #include "plugin/net/udp_packet.hpp"
+#include "plugin/notes/path_view.hpp"
 #include "plugin/ringd/peer/floating_claims.hpp"
 #include "plugin/ringd/peer/subnet_list.hpp"
 #include "plugin/ringd/relay/relay_message.hpp"
 #include "plugin/ringd/sense/peer_probe.hpp"
 #include "plugin/ringd/tunnel/merged_datagram.hpp"
-#include "plugin/rules/path_view.hpp"
 #include "target.hpp"
 
 namespace diskhb::fuzz {

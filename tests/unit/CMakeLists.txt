@@ -57,7 +57,7 @@ set(single_threaded
     ringd/config/running_settings_test.cpp ringd/path/nodes_on_ring_test.cpp
     config/path_config_test.cpp config/volume_roles_test.cpp
     ringd/copy/copy_message_test.cpp ringd/copy/copy_report_test.cpp
-    ringd/episode/episode_finder_test.cpp ringd/episode/episode_list_test.cpp ringd/kernel/wish_test.cpp
+    ringd/episode/episode_finder_test.cpp ringd/episode/episode_list_test.cpp firewall/wish_test.cpp
     ringd/link/change_log_test.cpp ringd/path/loss_proof_test.cpp ringd/path/path_report_test.cpp
     ringd/relay/proof_test.cpp
     ringd/relay/relay_test.cpp ringd/route/route_message_test.cpp ringd/route/route_policy_test.cpp
@@ -65,7 +65,7 @@ set(single_threaded
     support/sim_device_test.cpp
     watch/alarm_gate_test.cpp watch/episode_book_test.cpp watch/interconnect_test.cpp watch/stream_record_test.cpp
     health/maintenance_check_test.cpp health/dlm_check_test.cpp health/cib_test.cpp history/story_test.cpp
-    ringd/peer/host_policy_test.cpp ringd/peer/peer_policy_test.cpp ringd/peer/peer_traffic_test.cpp host/firewall_test.cpp
+    ringd/peer/host_policy_test.cpp ringd/peer/peer_policy_test.cpp ringd/peer/peer_traffic_test.cpp firewall/firewall_test.cpp
     ringd/peer/subnets_test.cpp
     engine/poll_budget_test.cpp corosync/conf/iops_advice_test.cpp log/skip_tally_test.cpp
     device/volume_upgrade_test.cpp)

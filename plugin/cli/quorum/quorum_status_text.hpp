@@ -4,8 +4,8 @@
 
 #include <string>
 
+#include "plugin/control/answers.hpp"
 #include "plugin/control/quorum_status.hpp"
-#include "plugin/model/answers.hpp"
 
 namespace diskhb::cli {
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "control/copy_status.hpp"
-#include "plugin/model/answers.hpp"
+#include "plugin/control/answers.hpp"
 
 namespace diskhb::cli {
 

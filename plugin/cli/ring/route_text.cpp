@@ -6,8 +6,8 @@
 
 #include <string>
 
+#include "plugin/firewall/firewall_reader.hpp"
 #include "plugin/health/relay_firewall.hpp"
-#include "plugin/host/firewall_reader.hpp"
 #include "plugin/text/reply_text.hpp"
 #include "plugin/text/text.hpp"
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "plugin/rules/path_view.hpp"
+#include "plugin/notes/path_view.hpp"
 
 namespace diskhb::ringd {
 

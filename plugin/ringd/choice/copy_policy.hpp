@@ -9,8 +9,8 @@
 #include <optional>
 #include <utility>
 
+#include "plugin/notes/receipt.hpp"
 #include "plugin/ringd/choice/flow_tally.hpp"
-#include "plugin/ringd/choice/receipt.hpp"
 
 namespace diskhb::ringd {
 

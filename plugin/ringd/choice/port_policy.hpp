@@ -3,7 +3,7 @@
 // function of the sensor's snapshot. Times are steps of 100 ms.
 #pragma once
 
-#include "plugin/rules/network_view.hpp"
+#include "plugin/notes/network_view.hpp"
 
 namespace diskhb::ringd {
 

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "plugin/ringd/kernel/detour_table.hpp"
+#include "plugin/firewall/detour_table.hpp"
 
 namespace diskhb::ringd {
 

@@ -7,8 +7,8 @@
 #include <cerrno>
 
 #include "plugin/config/ring_config.hpp"
-#include "plugin/ringd/kernel/table_keeper.hpp"
-#include "plugin/ringd/kernel/wish.hpp"
+#include "plugin/firewall/table_keeper.hpp"
+#include "plugin/firewall/wish.hpp"
 
 namespace diskhb::ringd {
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "plugin/config/ring_config.hpp"
-#include "plugin/ringd/kernel/wish.hpp"
+#include "plugin/firewall/wish.hpp"
 
 namespace diskhb::ringd {
 

@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-#include "plugin/ringd/kernel/detour_table.hpp"
+#include "plugin/firewall/detour_table.hpp"
 
 namespace diskhb::ringd {
 

@@ -5,8 +5,8 @@
 #pragma once
 
 #include "plugin/config/path_config.hpp"
+#include "plugin/firewall/table_keeper.hpp"
 #include "plugin/ringd/choice/path_policy.hpp"
-#include "plugin/ringd/kernel/table_keeper.hpp"
 #include "plugin/ringd/sense/snapshot.hpp"
 
 namespace diskhb::ringd {

@@ -3,8 +3,8 @@
 // Pure functions and state machines, which count steps of 100 ms; not thread-safe.
 #pragma once
 
+#include "plugin/notes/path_view.hpp"
 #include "plugin/ringd/sense/host_signs.hpp"
-#include "plugin/rules/path_view.hpp"
 
 namespace diskhb::ringd {
 

@@ -10,7 +10,7 @@
 #include <set>
 #include <vector>
 
-#include "plugin/ringd/kernel/wish.hpp"
+#include "plugin/firewall/wish.hpp"
 #include "plugin/ringd/tunnel/peer_table.hpp"
 
 namespace diskhb::ringd {

@@ -8,13 +8,13 @@
 #include <sstream>
 
 #include "base/content_of.hpp"
-#include "plugin/host/firewall_reader.hpp"
-#include "plugin/host/peer_obstacles.hpp"
+#include "plugin/firewall/chain_reader.hpp"
+#include "plugin/firewall/evaded_filters.hpp"
+#include "plugin/firewall/firewall_reader.hpp"
+#include "plugin/firewall/peer_obstacles.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/relay_scope.hpp"
 #include "plugin/net/floating.hpp"
-#include "plugin/ringd/kernel/chain_reader.hpp"
-#include "plugin/ringd/kernel/evaded_filters.hpp"
 
 namespace diskhb::ringd {
 

@@ -12,8 +12,8 @@
 #include <system_error>
 
 #include "plugin/config/route_config.hpp"
+#include "plugin/firewall/evaded_filters.hpp"
 #include "plugin/net/neighbour_packet.hpp"
-#include "plugin/ringd/kernel/evaded_filters.hpp"
 #include "plugin/ringd/tunnel/tun_device.hpp"
 
 namespace diskhb::ringd {

@@ -16,7 +16,7 @@
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/daemon/process.hpp"
-#include "plugin/ringd/kernel/detour_table.hpp"
+#include "plugin/firewall/detour_table.hpp"
 
 namespace diskhb::ringd {
 

@@ -6,8 +6,8 @@
 
 #include <bitset>
 
+#include "plugin/notes/network_view.hpp"
 #include "plugin/ringd/sense/question.hpp"
-#include "plugin/rules/network_view.hpp"
 
 namespace diskhb::ringd {
 

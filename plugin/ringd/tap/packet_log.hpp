@@ -7,7 +7,7 @@
 #include <span>
 #include <vector>
 
-#include "plugin/ringd/kernel/netfilter_socket.hpp"
+#include "plugin/firewall/netfilter_socket.hpp"
 
 namespace diskhb::ringd {
 

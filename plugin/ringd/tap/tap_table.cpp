@@ -5,8 +5,8 @@
 
 #include <boost/endian/conversion.hpp>
 
-#include "plugin/ringd/choice/receipt.hpp"
-#include "plugin/ringd/kernel/detour_table.hpp"
+#include "plugin/firewall/detour_table.hpp"
+#include "plugin/notes/receipt.hpp"
 
 namespace diskhb::ringd {
 

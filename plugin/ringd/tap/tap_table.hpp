@@ -5,8 +5,8 @@
 
 #include <set>
 
+#include "plugin/firewall/table_keeper.hpp"
 #include "plugin/net/ip_address.hpp"
-#include "plugin/ringd/kernel/table_keeper.hpp"
 
 namespace diskhb::ringd {
 

@@ -16,7 +16,7 @@
 
 #include "diskhb/node.hpp"
 #include "plugin/net/packet.hpp"
-#include "plugin/ringd/choice/receipt.hpp"
+#include "plugin/notes/receipt.hpp"
 #include "plugin/ringd/tunnel/node_bits.hpp"
 #include "plugin/ringd/tunnel/replaceable.hpp"
 #include "plugin/ringd/tunnel/tun_reader.hpp"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include <gmock/gmock.h>
 
-#include "plugin/host/peer_obstacles.hpp"
+#include "plugin/firewall/peer_obstacles.hpp"
 #include "plugin/net/udp_packet.hpp"
 #include "plugin/ringd/peer/shared_subnets.hpp"
 #include "plugin/ringd/peer/subnet_survey.hpp"

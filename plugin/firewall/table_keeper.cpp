@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/kernel/table_keeper.hpp"
+#include "plugin/firewall/table_keeper.hpp"
 
 #include <arpa/inet.h>  // must come before linux/netfilter.h
 #include <endian.h>
@@ -18,9 +18,9 @@
 #include <thread>
 #include <utility>
 
+#include "plugin/firewall/netfilter_socket.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/net/interface_name.hpp"
-#include "plugin/ringd/kernel/netfilter_socket.hpp"
 
 namespace diskhb::ringd {
 

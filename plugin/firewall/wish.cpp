@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/kernel/wish.hpp"
+#include "plugin/firewall/wish.hpp"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/rules/network_view.hpp"
+#include "plugin/notes/network_view.hpp"
 
 #include <algorithm>
 #include <array>

@@ -6,8 +6,8 @@
 // all the same. No I/O.
 #pragma once
 
-#include "plugin/ringd/kernel/table_keeper.hpp"
-#include "plugin/ringd/kernel/wish.hpp"
+#include "plugin/firewall/table_keeper.hpp"
+#include "plugin/firewall/wish.hpp"
 
 namespace diskhb::ringd {
 

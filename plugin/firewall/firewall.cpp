@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/model/firewall.hpp"
+#include "plugin/firewall/firewall.hpp"
 
 #include <fmt/format.h>
 

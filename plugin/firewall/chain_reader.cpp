@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/kernel/chain_reader.hpp"
+#include "plugin/firewall/chain_reader.hpp"
 
 #include <arpa/inet.h>  // must come before linux/netfilter.h
 #include <libmnl/libmnl.h>

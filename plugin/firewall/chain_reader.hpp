@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "plugin/ringd/kernel/netfilter_socket.hpp"
+#include "plugin/firewall/netfilter_socket.hpp"
 
 namespace diskhb::ringd {
 

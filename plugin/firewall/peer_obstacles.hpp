@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "plugin/control/finding.hpp"
-#include "plugin/model/firewall.hpp"
+#include "plugin/firewall/firewall.hpp"
 #include "plugin/net/ip_address.hpp"
 
 namespace diskhb::daemon {

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/content_of.hpp"
-#include "plugin/host/peer_obstacles.hpp"
+#include "plugin/firewall/peer_obstacles.hpp"
 #include "support/source_path.hpp"
 
 namespace diskhb::daemon::firewall_test {
@@ -60,7 +60,7 @@ std::string in_iptables(const std::string& saved) {
 }
 
 std::string recorded(const std::string& name) {
-    return content_of(source_path("tests/unit/host/firewalls/" + name));
+    return content_of(source_path("tests/unit/firewall/rulesets/" + name));
 }
 
 TEST(firewall_test, finds_packets_that_pass_only_on_the_network) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/kernel/wish.hpp"
+#include "plugin/firewall/wish.hpp"
 
 #include <gmock/gmock.h>
 
-#include "plugin/ringd/kernel/detour_table.hpp"
+#include "plugin/firewall/detour_table.hpp"
 
 namespace diskhb::ringd::wish_tests {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/model/firewall_rule.hpp"
+#include "plugin/firewall/firewall_rule.hpp"
 
 #include <strings.h>
 

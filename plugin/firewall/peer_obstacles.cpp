@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/host/peer_obstacles.hpp"
+#include "plugin/firewall/peer_obstacles.hpp"
 
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/choice/receipt.hpp"
+#include "plugin/notes/receipt.hpp"
 
 #include <algorithm>
 

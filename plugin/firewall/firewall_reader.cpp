@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/host/firewall_reader.hpp"
+#include "plugin/firewall/firewall_reader.hpp"
 
 #include <fmt/format.h>
 

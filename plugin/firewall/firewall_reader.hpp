@@ -2,7 +2,7 @@
 // Reads the rules of this host's firewall. Thread-safe.
 #pragma once
 
-#include "plugin/model/firewall.hpp"
+#include "plugin/firewall/firewall.hpp"
 
 namespace diskhb::daemon {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "diskhb/node_note.hpp"
-#include "plugin/rules/network_view.hpp"
+#include "plugin/notes/network_view.hpp"
 
 namespace diskhb::ringd {
 

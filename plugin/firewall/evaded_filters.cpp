@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/kernel/evaded_filters.hpp"
+#include "plugin/firewall/evaded_filters.hpp"
 
 #include <arpa/inet.h>  // must come before linux/netfilter.h
 #include <linux/netfilter.h>
@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-#include "plugin/ringd/kernel/chain_reader.hpp"
+#include "plugin/firewall/chain_reader.hpp"
 
 namespace diskhb::ringd {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "plugin/model/firewall_rule.hpp"
+#include "plugin/firewall/firewall_rule.hpp"
 
 namespace diskhb::daemon {
 

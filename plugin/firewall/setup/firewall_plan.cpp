@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/setup/firewall_plan.hpp"
+#include "plugin/firewall/setup/firewall_plan.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "plugin/firewall/peer_obstacles.hpp"
 #include "plugin/health/relay_firewall.hpp"
-#include "plugin/host/peer_obstacles.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/net/interface_name.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/kernel/netfilter_socket.hpp"
+#include "plugin/firewall/netfilter_socket.hpp"
 
 #include <arpa/inet.h>
 #include <libmnl/libmnl.h>
