@@ -20,20 +20,20 @@ target_link_libraries(diskhb_cli PUBLIC diskhb_tools)
 
 # The largest targets come first, so that no processor idles at the end of the build.
 target_sources(diskhb_cli PRIVATE
-    cli/common/copy_lag.cpp cli/common/page_file.cpp cli/common/since_option.cpp
+    volume/commands/copy_lag.cpp cli/common/page_file.cpp cli/common/since_option.cpp
     cli/quorum/quorum_status_text.cpp cli/quorum/volume_change.cpp cli/report/local_report.cpp
     cli/report/report_archive.cpp cli/report/saved_decisions.cpp cli/report/secret_filter.cpp
     cli/ring/copy_attributes.cpp cli/ring/metrics.cpp
-    cli/ring/peer_text.cpp cli/ring/route_text.cpp cli/ring/top.cpp cli/volume/capture_file.cpp
-    cli/volume/measure_page.cpp cli/volume/pcapng.cpp cli/volume/slot_capture.cpp)
+    cli/ring/peer_text.cpp cli/ring/route_text.cpp cli/ring/top.cpp volume/commands/capture_file.cpp
+    volume/commands/measure_page.cpp volume/commands/pcapng.cpp volume/commands/slot_capture.cpp)
 
 add_executable(diskhb_command cli/main.cpp cli/verbs.cpp
     cli/cluster/check_verb.cpp cli/cluster/history_verb.cpp
     cli/cluster/drill_verb.cpp cli/cluster/setup_verb.cpp cli/cluster/verdict_verb.cpp cli/cluster/watch_verb.cpp
     cli/quorum/override_verb.cpp cli/quorum/quorum_verb.cpp cli/report/report_verb.cpp cli/ring/copy_verb.cpp
     cli/ring/maintenance_verb.cpp cli/ring/metrics_verb.cpp cli/ring/ping_verb.cpp cli/ring/status_verb.cpp
-    cli/ring/top_verb.cpp cli/volume/capture_verb.cpp cli/volume/dump_verb.cpp cli/volume/format_verb.cpp
-    cli/volume/info_verb.cpp cli/volume/measure_verb.cpp cli/volume/slot_verb.cpp)
+    cli/ring/top_verb.cpp volume/commands/capture_verb.cpp volume/commands/dump_verb.cpp volume/commands/format_verb.cpp
+    volume/commands/info_verb.cpp volume/commands/measure_verb.cpp volume/commands/slot_verb.cpp)
 set_target_properties(diskhb_command PROPERTIES OUTPUT_NAME diskhb)
 target_link_libraries(diskhb_command PRIVATE diskhb_cli CLI11::CLI11)
 install(TARGETS diskhb_command DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
@@ -142,10 +142,10 @@ target_sources(diskhb_common PRIVATE
     config/toml_section.cpp config/tuning_config.cpp config/volume_roles.cpp)
 target_sources(diskhb_common PRIVATE
     host/address_conflict.cpp host/child_process.cpp host/corosync_answer.cpp host/drill_mark.cpp host/file.cpp firewall/firewall_reader.cpp
-    host/network_record.cpp host/path_silence.cpp firewall/peer_obstacles.cpp host/programs.cpp host/relay_scope.cpp host/service_account.cpp
-    host/volume_check.cpp)
+    host/network_record.cpp volume/path_silence.cpp firewall/peer_obstacles.cpp host/programs.cpp volume/relay_scope.cpp host/service_account.cpp
+    volume/volume_check.cpp)
 target_sources(diskhb_tools PRIVATE
-    host/daemon_status.cpp host/dlm.cpp host/key_maker.cpp host/last_drill.cpp host/pacemaker_answer.cpp
+    host/daemon_status.cpp host/dlm.cpp volume/tools/key_maker.cpp host/last_drill.cpp host/pacemaker_answer.cpp
     host/pacemaker_health.cpp host/record_file.cpp host/remote.cpp host/state_file.cpp)
 target_compile_definitions(diskhb_tools PUBLIC DISKHB_LIBEXEC_DIR="${DISKHB_LIBEXEC_DIR}")
 target_sources(diskhb_common PRIVATE
@@ -154,8 +154,8 @@ target_sources(diskhb_common PRIVATE
 target_sources(diskhb_tools PRIVATE
     text/chart.cpp text/json_output.cpp text/page.cpp text/path_text.cpp text/reply_text.cpp text/table.cpp text/text.cpp)
 target_sources(diskhb_tools PRIVATE
-    volume/device_facts.cpp volume/live_nodes.cpp volume/quorum_report.cpp volume/slot_change.cpp volume/slot_plan.cpp volume/slot_report.cpp
-    volume/unknown_data.cpp volume/volume_access.cpp volume/volume_meter.cpp volume/volume_text.cpp)
+    volume/tools/device_facts.cpp volume/tools/live_nodes.cpp volume/quorum_report.cpp volume/tools/slot_change.cpp volume/tools/slot_plan.cpp volume/tools/slot_report.cpp
+    volume/tools/unknown_data.cpp volume/tools/volume_access.cpp volume/tools/volume_meter.cpp volume/tools/volume_text.cpp)
 target_sources(diskhb_common PRIVATE volume/device_identity.cpp)
 target_sources(diskhb_quorumd_lease PRIVATE rules/majority.cpp rules/node_slots.cpp rules/partition.cpp rules/timing.cpp rules/volume_relation.cpp)
 target_sources(diskhb_ringd_choice PRIVATE
@@ -164,14 +164,14 @@ target_sources(diskhb_tools PRIVATE rules/action_episodes.cpp rules/agent_values
 target_sources(diskhb_common PRIVATE firewall/firewall.cpp firewall/firewall_rule.cpp)
 target_sources(diskhb_tools PRIVATE model/episode_book.cpp model/event_text.cpp model/group_message.cpp model/interconnect.cpp
     model/pacemaker_agents.cpp
-    model/pacemaker_fencing.cpp model/pacemaker_nodes.cpp model/pacemaker_resources.cpp model/stop_timeouts.cpp model/storage_facts.cpp model/xml.cpp)
+    model/pacemaker_fencing.cpp model/pacemaker_nodes.cpp model/pacemaker_resources.cpp model/stop_timeouts.cpp volume/storage_facts.cpp model/xml.cpp)
 target_sources(diskhb_cli PRIVATE
     history/grouping.cpp history/history_text.cpp history/merge.cpp history/outage_story.cpp history/outages.cpp history/present.cpp history/topics.cpp history/words.cpp)
 target_sources(diskhb_cli PRIVATE
     health/cib.cpp health/cluster_check.cpp health/cluster_picture.cpp health/dlm_check.cpp health/drill_check.cpp
     health/faults.cpp health/findings.cpp health/maintenance_check.cpp
     health/network_needs.cpp health/host_protection.cpp health/layout.cpp health/layout_gaps.cpp health/protection.cpp health/quorum_check.cpp health/quorum_waits.cpp health/relay_firewall.cpp
-    health/reboot_check.cpp health/seal_check.cpp health/service_check.cpp health/settings_check.cpp health/setup_check.cpp health/stonith_check.cpp health/verdict.cpp
+    health/reboot_check.cpp volume/findings/seal_check.cpp health/service_check.cpp health/settings_check.cpp health/setup_check.cpp health/stonith_check.cpp health/verdict.cpp
     health/warnings.cpp health/watchdog_check.cpp)
 target_sources(diskhb_tools PRIVATE
     group/corosync_client.cpp group/cut_guard.cpp group/drill_participant.cpp group/network_cut.cpp group/stream_record.cpp group/tcp_streams.cpp)
@@ -189,8 +189,8 @@ target_sources(diskhb_cli PRIVATE
     setup/former_name.cpp setup/former_rings.cpp
     setup/growth.cpp setup/job_process.cpp setup/node_supply.cpp setup/plan_facts.cpp setup/plan_obstacles.cpp setup/plan_words.cpp
     setup/planned_conf.cpp setup/planned_config.cpp setup/relay_plan.cpp setup/ring_place.cpp setup/service_plan.cpp setup/setup_job.cpp
-    setup/setup_plan.cpp setup/setup_quorum.cpp setup/setup_requirements.cpp setup/setup_slots.cpp setup/setup_steps.cpp
-    setup/setup_survey.cpp setup/sites.cpp setup/team.cpp setup/volume_survey.cpp setup/wanted_layout.cpp setup/wanted_rings.cpp)
+    setup/setup_plan.cpp setup/setup_quorum.cpp setup/setup_requirements.cpp volume/setup/setup_slots.cpp setup/setup_steps.cpp
+    setup/setup_survey.cpp setup/sites.cpp setup/team.cpp volume/setup/volume_survey.cpp setup/wanted_layout.cpp setup/wanted_rings.cpp)
 if(DISKHB_WITH_PACEMAKER)
 pkg_check_modules(pacemaker_api REQUIRED IMPORTED_TARGET
     pacemaker-cib pacemaker libxml-2.0)

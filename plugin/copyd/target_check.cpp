@@ -6,7 +6,7 @@
 #include <cerrno>
 
 #include "copy/copy_target.hpp"
-#include "plugin/host/volume_check.hpp"
+#include "plugin/volume/volume_check.hpp"
 
 namespace diskhb::copyd {
 namespace {

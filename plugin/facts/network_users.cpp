@@ -14,9 +14,9 @@
 #include "base/content_of.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/host/dlm.hpp"
-#include "plugin/host/path_silence.hpp"
 #include "plugin/model/xml.hpp"
 #include "plugin/net/netlink.hpp"
+#include "plugin/volume/path_silence.hpp"
 
 namespace diskhb::cli {
 namespace {

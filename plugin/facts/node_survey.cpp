@@ -32,15 +32,15 @@
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/daemon_status.hpp"
 #include "plugin/host/dlm.hpp"
-#include "plugin/host/key_maker.hpp"
 #include "plugin/host/last_drill.hpp"
 #include "plugin/host/network_record.hpp"
-#include "plugin/host/path_silence.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/service_account.hpp"
 #include "plugin/text/path_text.hpp"
-#include "plugin/volume/device_facts.hpp"
-#include "plugin/volume/volume_access.hpp"
+#include "plugin/volume/path_silence.hpp"
+#include "plugin/volume/tools/device_facts.hpp"
+#include "plugin/volume/tools/key_maker.hpp"
+#include "plugin/volume/tools/volume_access.hpp"
 
 namespace diskhb::cli {
 

@@ -7,13 +7,13 @@
 
 #include "device/same_place.hpp"
 #include "plugin/config/sbd_settings.hpp"
-#include "plugin/host/path_silence.hpp"
 #include "plugin/host/programs.hpp"
-#include "plugin/host/volume_check.hpp"
-#include "plugin/volume/device_facts.hpp"
 #include "plugin/volume/device_identity.hpp"
+#include "plugin/volume/path_silence.hpp"
 #include "plugin/volume/quorum_report.hpp"
-#include "plugin/volume/volume_access.hpp"
+#include "plugin/volume/tools/device_facts.hpp"
+#include "plugin/volume/tools/volume_access.hpp"
+#include "plugin/volume/volume_check.hpp"
 
 namespace diskhb::cli {
 namespace {

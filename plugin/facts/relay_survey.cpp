@@ -11,7 +11,7 @@
 #include "base/content_of.hpp"
 #include "plugin/config/route_config.hpp"
 #include "plugin/host/programs.hpp"
-#include "plugin/host/relay_scope.hpp"
+#include "plugin/volume/relay_scope.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -13,7 +13,7 @@
 #include "plugin/facts/quorum_survey.hpp"
 #include "plugin/host/address_conflict.hpp"
 #include "plugin/host/units.hpp"
-#include "plugin/host/volume_check.hpp"
+#include "plugin/volume/volume_check.hpp"
 
 namespace diskhb::cli {
 namespace {

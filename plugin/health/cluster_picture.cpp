@@ -8,9 +8,9 @@
 #include "format/program_version.hpp"
 #include "plugin/control/answers.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
-#include "plugin/health/seal_check.hpp"
 #include "plugin/health/verdict.hpp"
 #include "plugin/text/path_text.hpp"
+#include "plugin/volume/findings/seal_check.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <set>
 
-#include "plugin/health/seal_check.hpp"
-#include "plugin/model/storage_facts.hpp"
 #include "plugin/rules/volume_relation.hpp"
 #include "plugin/text/text.hpp"
+#include "plugin/volume/findings/seal_check.hpp"
+#include "plugin/volume/storage_facts.hpp"
 
 namespace diskhb::cli {
 

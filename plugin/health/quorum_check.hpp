@@ -15,7 +15,7 @@
 #include "plugin/config/quorum_config.hpp"
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/health/findings.hpp"
-#include "plugin/model/storage_facts.hpp"
+#include "plugin/volume/storage_facts.hpp"
 
 namespace diskhb::cli {
 

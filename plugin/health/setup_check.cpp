@@ -14,9 +14,9 @@
 #include "plugin/health/drill_check.hpp"
 #include "plugin/health/protection.hpp"
 #include "plugin/health/reboot_check.hpp"
-#include "plugin/health/seal_check.hpp"
 #include "plugin/health/warnings.hpp"
 #include "plugin/health/watchdog_check.hpp"
+#include "plugin/volume/findings/seal_check.hpp"
 
 namespace diskhb::cli {
 

@@ -8,7 +8,7 @@
 
 #include "base/content_of.hpp"
 #include "plugin/host/file.hpp"
-#include "plugin/volume/volume_text.hpp"
+#include "plugin/volume/tools/volume_text.hpp"
 
 namespace diskhb::cli {
 namespace {

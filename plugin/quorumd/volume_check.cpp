@@ -6,9 +6,9 @@
 #include <algorithm>
 
 #include "base/clock.hpp"
-#include "plugin/host/volume_check.hpp"
 #include "plugin/quorumd/volume/disk_thread.hpp"
 #include "plugin/quorumd/volume/disk_volume.hpp"
+#include "plugin/volume/volume_check.hpp"
 
 namespace diskhb::quorumd {
 

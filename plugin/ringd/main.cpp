@@ -16,9 +16,9 @@
 #include "plugin/firewall/peer_obstacles.hpp"
 #include "plugin/host/address_conflict.hpp"
 #include "plugin/host/corosync_answer.hpp"
-#include "plugin/host/key_maker.hpp"
-#include "plugin/host/volume_check.hpp"
 #include "plugin/ringd/daemon.hpp"
+#include "plugin/volume/tools/key_maker.hpp"
+#include "plugin/volume/volume_check.hpp"
 
 namespace {
 

@@ -5,7 +5,7 @@
 
 #include "plugin/health/cib.hpp"
 #include "plugin/host/programs.hpp"
-#include "plugin/volume/slot_plan.hpp"
+#include "plugin/volume/tools/slot_plan.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -9,11 +9,11 @@
 #include "base/content_of.hpp"
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/group/group_agent.hpp"
-#include "plugin/host/key_maker.hpp"
 #include "plugin/host/remote.hpp"
 #include "plugin/host/service_account.hpp"
 #include "plugin/setup/setup_quorum.hpp"
-#include "plugin/volume/volume_access.hpp"
+#include "plugin/volume/tools/key_maker.hpp"
+#include "plugin/volume/tools/volume_access.hpp"
 
 namespace diskhb::cli {
 namespace {

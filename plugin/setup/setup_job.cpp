@@ -10,7 +10,6 @@
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/file.hpp"
-#include "plugin/host/key_maker.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/service_account.hpp"
 #include "plugin/setup/conf_steps.hpp"
@@ -20,10 +19,11 @@
 #include "plugin/setup/setup_survey.hpp"
 #include "plugin/setup/sites.hpp"
 #include "plugin/setup/team.hpp"
-#include "plugin/setup/volume_survey.hpp"
 #include "plugin/setup/wanted_layout.hpp"
 #include "plugin/text/interrupt.hpp"
 #include "plugin/text/waiting.hpp"
+#include "plugin/volume/setup/volume_survey.hpp"
+#include "plugin/volume/tools/key_maker.hpp"
 
 namespace diskhb::cli {
 namespace {

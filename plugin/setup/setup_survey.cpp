@@ -21,8 +21,8 @@
 #include "plugin/setup/former_rings.hpp"
 #include "plugin/setup/node_supply.hpp"
 #include "plugin/setup/plan_obstacles.hpp"
-#include "plugin/setup/volume_survey.hpp"
 #include "plugin/text/waiting.hpp"
+#include "plugin/volume/setup/volume_survey.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "format/quorum_block.hpp"
-#include "plugin/model/storage_facts.hpp"
+#include "plugin/volume/storage_facts.hpp"
 
 namespace diskhb::quorumd {
 

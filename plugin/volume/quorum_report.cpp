@@ -8,8 +8,8 @@
 #include "plugin/rules/node_slots.hpp"
 #include "plugin/rules/partition.hpp"
 #include "plugin/text/text.hpp"
-#include "plugin/volume/volume_access.hpp"
-#include "plugin/volume/volume_text.hpp"
+#include "plugin/volume/tools/volume_access.hpp"
+#include "plugin/volume/tools/volume_text.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "device/volume.hpp"
 #include "format/quorum_block.hpp"
 #include "plugin/control/volume_output.hpp"
-#include "plugin/model/storage_facts.hpp"
+#include "plugin/volume/storage_facts.hpp"
 
 namespace diskhb::cli {
 

@@ -11,13 +11,13 @@ set(single_threaded
     health/warnings_test.cpp health/watchdog_check_test.cpp setup/firewall_plan_test.cpp
     setup/way_out_test.cpp
     setup/plan_property_test.cpp setup/conf_edit_test.cpp health/host_protection_test.cpp health/protection_test.cpp
-    cli/common/copy_lag_test.cpp cli/common/since_option_test.cpp text/text_test.cpp health/verdict_test.cpp
+    volume/copy_lag_test.cpp cli/common/since_option_test.cpp text/text_test.cpp health/verdict_test.cpp
     text/version_text_test.cpp
     health/quorum_check_test.cpp volume/quorum_report_test.cpp
     cli/quorum/volume_change_test.cpp
     cli/report/report_test.cpp
     cli/ring/copy_attributes_test.cpp
-    host/path_silence_test.cpp cli/volume/slot_capture_test.cpp
+    volume/path_silence_test.cpp volume/slot_capture_test.cpp
     volume/slot_plan_test.cpp volume/slot_report_test.cpp
     control/record_test.cpp control/reply_test.cpp
     copy/slot_copier_test.cpp
@@ -92,7 +92,7 @@ set(threaded
     log/beat_log_test.cpp
     net/datagram_inbox_test.cpp net/netlink_thread_test.cpp ringd/sense/host_reader_test.cpp
     quorumd/heuristics_test.cpp
-    quorumd/volume/device_identity_test.cpp quorumd/volume/disk_thread_test.cpp
+    volume/device_identity_test.cpp quorumd/volume/disk_thread_test.cpp
     quorumd/volume/volume_guard_test.cpp
     quorumd/vote/process_watch_test.cpp
     ringd/control_protocol_test.cpp

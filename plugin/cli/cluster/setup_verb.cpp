@@ -18,11 +18,11 @@
 #include "plugin/setup/job_process.hpp"
 #include "plugin/setup/setup_steps.hpp"
 #include "plugin/setup/setup_survey.hpp"
-#include "plugin/setup/volume_survey.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/table.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/text/waiting.hpp"
+#include "plugin/volume/setup/volume_survey.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -20,8 +20,8 @@
 #include "plugin/text/table.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/volume/quorum_report.hpp"
-#include "plugin/volume/volume_access.hpp"
-#include "plugin/volume/volume_text.hpp"
+#include "plugin/volume/tools/volume_access.hpp"
+#include "plugin/volume/tools/volume_text.hpp"
 
 namespace diskhb::cli {
 namespace {

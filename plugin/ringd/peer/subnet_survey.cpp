@@ -13,8 +13,8 @@
 #include "plugin/firewall/firewall_reader.hpp"
 #include "plugin/firewall/peer_obstacles.hpp"
 #include "plugin/host/programs.hpp"
-#include "plugin/host/relay_scope.hpp"
 #include "plugin/net/floating.hpp"
+#include "plugin/volume/relay_scope.hpp"
 
 namespace diskhb::ringd {
 

@@ -5,8 +5,8 @@
 
 #include "base/thread_name.hpp"
 #include "plugin/daemon/main_loop.hpp"
-#include "plugin/host/relay_scope.hpp"
 #include "plugin/ringd/sense/client_evidence.hpp"
+#include "plugin/volume/relay_scope.hpp"
 
 namespace diskhb::ringd {
 namespace {

@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "plugin/cli/volume/measure_page.hpp"
 #include "plugin/drill/drill_page.hpp"
+#include "plugin/volume/commands/measure_page.hpp"
 
 namespace diskhb::cli::page_tests {
 namespace {

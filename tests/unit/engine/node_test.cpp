@@ -10,7 +10,7 @@
 #include <thread>
 
 #include "base/owned_fd.hpp"
-#include "plugin/volume/slot_change.hpp"
+#include "plugin/volume/tools/slot_change.hpp"
 #include "support/real_node.hpp"
 #include "support/volume_file.hpp"
 

@@ -9,7 +9,7 @@
 #include "plugin/facts/quorum_survey.hpp"
 #include "plugin/setup/config_edit.hpp"
 #include "plugin/setup/sites.hpp"
-#include "plugin/setup/volume_survey.hpp"
+#include "plugin/volume/setup/volume_survey.hpp"
 
 namespace diskhb::cli::layout_tests {
 namespace {

@@ -7,8 +7,8 @@
 
 #include "diskhb/error.hpp"
 #include "plugin/text/table.hpp"
-#include "plugin/volume/volume_access.hpp"
-#include "plugin/volume/volume_text.hpp"
+#include "plugin/volume/tools/volume_access.hpp"
+#include "plugin/volume/tools/volume_text.hpp"
 
 namespace diskhb::cli::text_tests {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/volume/slot_plan.hpp"
+#include "plugin/volume/tools/slot_plan.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What `diskhb dump` reports about a slot.
-#include "plugin/volume/slot_report.hpp"
+#include "plugin/volume/tools/slot_report.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/volume/volume_meter.hpp"
+#include "plugin/volume/tools/volume_meter.hpp"
 
 #include <gtest/gtest.h>
 

@@ -6,12 +6,12 @@
 
 #include "plugin/facts/relay_survey.hpp"
 #include "plugin/firewall/detour_table.hpp"
-#include "plugin/host/relay_scope.hpp"
 #include "plugin/net/icmp_echo.hpp"
 #include "plugin/net/udp_packet.hpp"
 #include "plugin/ringd/relay/relay_message.hpp"
 #include "plugin/ringd/sense/forwarding_watch.hpp"
 #include "plugin/ringd/sense/relay_proof.hpp"
+#include "plugin/volume/relay_scope.hpp"
 
 namespace diskhb::ringd::proof_tests {
 namespace {
