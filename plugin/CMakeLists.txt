@@ -31,7 +31,7 @@ add_executable(diskhb_command cli/main.cpp cli/verbs.cpp
     cli/cluster/check_verb.cpp cli/cluster/history_verb.cpp
     cli/cluster/drill_verb.cpp cli/cluster/setup_verb.cpp cli/cluster/verdict_verb.cpp cli/cluster/watch_verb.cpp
     cli/quorum/override_verb.cpp cli/quorum/quorum_verb.cpp cli/report/report_verb.cpp cli/ring/copy_verb.cpp
-    cli/ring/maintenance_verb.cpp cli/ring/metrics_verb.cpp cli/ring/ping_verb.cpp cli/ring/status_verb.cpp
+    cli/ring/maintenance_verb.cpp cli/ring/metrics_verb.cpp ring/commands/ping_verb.cpp cli/ring/status_verb.cpp
     cli/ring/top_verb.cpp volume/commands/capture_verb.cpp volume/commands/dump_verb.cpp volume/commands/format_verb.cpp
     volume/commands/info_verb.cpp volume/commands/measure_verb.cpp volume/commands/slot_verb.cpp)
 set_target_properties(diskhb_command PROPERTIES OUTPUT_NAME diskhb)
@@ -51,8 +51,8 @@ add_library(diskhb_ringd_replay STATIC
 target_link_libraries(diskhb_ringd_replay PUBLIC diskhb_common)
 
 add_library(diskhb_ringd_tunnel STATIC
-    ringd/tunnel/route_table.cpp ringd/tunnel/route_tunnel.cpp ringd/tunnel/tun_device.cpp ringd/tunnel/tun_reader.cpp
-    ringd/tunnel/packet_sender.cpp ringd/tunnel/peer_table.cpp ringd/tunnel/tunnel.cpp)
+    ringd/tunnel/route_table.cpp ringd/tunnel/route_tunnel.cpp ring/tun_device.cpp ring/tun_reader.cpp
+    ringd/tunnel/packet_sender.cpp ringd/tunnel/peer_table.cpp ring/tunnel.cpp)
 target_link_libraries(diskhb_ringd_tunnel PUBLIC diskhb_common)
 
 add_library(diskhb_ringd STATIC
@@ -64,7 +64,7 @@ add_library(diskhb_ringd STATIC
     ringd/episode/sign.cpp
     firewall/detour_table.cpp firewall/netfilter_socket.cpp ringd/kernel/reconciler.cpp firewall/table_keeper.cpp
     firewall/chain_reader.cpp firewall/evaded_filters.cpp firewall/wish.cpp
-    ringd/link/change_log.cpp ringd/link/last_resort.cpp ringd/link/ring_interface.cpp ringd/link/ring_traffic.cpp ringd/link/running_ring.cpp
+    ring/change_log.cpp ringd/link/last_resort.cpp ring/ring_interface.cpp ringd/link/ring_traffic.cpp ring/running_ring.cpp
     ringd/route/route_message.cpp ringd/route/route_service.cpp
     ringd/tap/packet_log.cpp ringd/tap/packet_tap.cpp ringd/tap/tap_table.cpp ringd/tap/tapped_flow.cpp
     ringd/sense/link_monitor.cpp ringd/sense/network_watch.cpp ringd/sense/peer_probe.cpp ringd/sense/probe_socket.cpp ringd/sense/roll_call.cpp
@@ -139,7 +139,7 @@ target_sources(diskhb_common PRIVATE
 target_sources(diskhb_common PRIVATE
     config/cluster_config.cpp config/host_config.cpp config/host_list.cpp config/path_config.cpp config/peer_config.cpp config/quorum_config.cpp
     config/quorum_rules.cpp config/ring_config.cpp config/route_config.cpp config/sbd_settings.cpp config/settings.cpp
-    config/toml_section.cpp config/tuning_config.cpp config/volume_roles.cpp)
+    config/toml_section.cpp ring/keys/tuning_config.cpp config/volume_roles.cpp)
 target_sources(diskhb_common PRIVATE
     host/address_conflict.cpp host/child_process.cpp host/corosync_answer.cpp host/drill_mark.cpp host/file.cpp firewall/firewall_reader.cpp
     host/network_record.cpp volume/path_silence.cpp firewall/peer_obstacles.cpp host/programs.cpp volume/relay_scope.cpp host/service_account.cpp
@@ -186,11 +186,11 @@ target_sources(diskhb_tools PRIVATE drill/drill_page.cpp drill/drill_script.cpp 
 target_sources(diskhb_cli PRIVATE drill/drill_run.cpp)
 target_sources(diskhb_cli PRIVATE
     setup/agent_removal.cpp setup/conf_agreement.cpp setup/conf_edit.cpp setup/conf_steps.cpp setup/config_edit.cpp firewall/setup/firewall_plan.cpp
-    setup/former_name.cpp setup/former_rings.cpp
+    setup/former_name.cpp ring/setup/former_rings.cpp
     setup/growth.cpp setup/job_process.cpp setup/node_supply.cpp setup/plan_facts.cpp setup/plan_obstacles.cpp setup/plan_words.cpp
-    setup/planned_conf.cpp setup/planned_config.cpp setup/relay_plan.cpp setup/ring_place.cpp setup/service_plan.cpp setup/setup_job.cpp
+    setup/planned_conf.cpp setup/planned_config.cpp setup/relay_plan.cpp ring/setup/ring_place.cpp setup/service_plan.cpp setup/setup_job.cpp
     setup/setup_plan.cpp setup/setup_quorum.cpp setup/setup_requirements.cpp volume/setup/setup_slots.cpp setup/setup_steps.cpp
-    setup/setup_survey.cpp setup/sites.cpp setup/team.cpp volume/setup/volume_survey.cpp setup/wanted_layout.cpp setup/wanted_rings.cpp)
+    setup/setup_survey.cpp setup/sites.cpp setup/team.cpp volume/setup/volume_survey.cpp setup/wanted_layout.cpp ring/setup/wanted_rings.cpp)
 if(DISKHB_WITH_PACEMAKER)
 pkg_check_modules(pacemaker_api REQUIRED IMPORTED_TARGET
     pacemaker-cib pacemaker libxml-2.0)

@@ -11,8 +11,8 @@
 
 #include "plugin/config/host_list.hpp"
 #include "plugin/config/log_config.hpp"
-#include "plugin/config/tuning_config.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
+#include "plugin/ring/keys/tuning_config.hpp"
 
 namespace diskhb::ringd {
 

@@ -10,7 +10,7 @@
 
 #include "control/ring_status.hpp"
 #include "plugin/config/ring_config.hpp"
-#include "plugin/ringd/link/ring_snapshot.hpp"
+#include "plugin/ring/ring_snapshot.hpp"
 
 namespace diskhb::ringd {
 

@@ -7,7 +7,6 @@
 
 #include "device/key_file.hpp"
 #include "plugin/config/ring_config.hpp"
-#include "plugin/config/tuning_config.hpp"
 #include "plugin/daemon/log_level.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/daemon/program.hpp"
@@ -16,6 +15,7 @@
 #include "plugin/firewall/peer_obstacles.hpp"
 #include "plugin/host/address_conflict.hpp"
 #include "plugin/host/corosync_answer.hpp"
+#include "plugin/ring/keys/tuning_config.hpp"
 #include "plugin/ringd/daemon.hpp"
 #include "plugin/volume/tools/key_maker.hpp"
 #include "plugin/volume/volume_check.hpp"

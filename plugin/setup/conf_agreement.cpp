@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "plugin/ring/setup/ring_place.hpp"
 #include "plugin/setup/conf_edit.hpp"
-#include "plugin/setup/ring_place.hpp"
 
 namespace diskhb::cli {
 namespace {

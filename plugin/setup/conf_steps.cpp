@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 
 #include "plugin/host/units.hpp"
+#include "plugin/ring/setup/former_rings.hpp"
 #include "plugin/setup/conf_agreement.hpp"
-#include "plugin/setup/former_rings.hpp"
 
 namespace diskhb::cli {
 namespace {

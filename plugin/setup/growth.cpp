@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "plugin/corosync/conf/link_roles.hpp"
-#include "plugin/setup/ring_place.hpp"
+#include "plugin/ring/setup/ring_place.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "plugin/facts/quorum_survey.hpp"
 #include "plugin/facts/start_survey.hpp"
+#include "plugin/ring/setup/former_rings.hpp"
 #include "plugin/setup/conf_steps.hpp"
-#include "plugin/setup/former_rings.hpp"
 #include "plugin/setup/setup_quorum.hpp"
 #include "plugin/setup/setup_steps.hpp"
 #include "plugin/setup/wanted_layout.hpp"

@@ -4,14 +4,14 @@
 #include <fmt/format.h>
 
 #include "device/same_place.hpp"
+#include "plugin/ring/setup/former_rings.hpp"
+#include "plugin/ring/setup/ring_place.hpp"
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/former_name.hpp"
-#include "plugin/setup/former_rings.hpp"
 #include "plugin/setup/plan_obstacles.hpp"
 #include "plugin/setup/plan_words.hpp"
 #include "plugin/setup/planned_conf.hpp"
 #include "plugin/setup/planned_config.hpp"
-#include "plugin/setup/ring_place.hpp"
 #include "plugin/setup/service_plan.hpp"
 #include "plugin/setup/setup_quorum.hpp"
 #include "plugin/setup/setup_steps.hpp"

@@ -3,7 +3,7 @@
 // the options, and what it has. These throw setup_error. They may look at paths. Thread-safe.
 #pragma once
 
-#include "plugin/setup/wanted_rings.hpp"
+#include "plugin/ring/setup/wanted_rings.hpp"
 
 namespace diskhb::cli {
 

@@ -121,7 +121,7 @@ add_fuzz_targets(conf_parsers EDITS 10000 DICTIONARY corosync.dict
     SOURCES conf_fuzz.cpp
     PARSERS plugin/corosync/conf/conf_text.cpp plugin/corosync/conf/corosync_conf.cpp
         plugin/corosync/conf/link_roles.cpp plugin/corosync/conf/timer_advice.cpp plugin/setup/conf_edit.cpp
-        plugin/setup/conf_agreement.cpp plugin/setup/ring_place.cpp tests/support/source_path.cpp)
+        plugin/setup/conf_agreement.cpp plugin/ring/setup/ring_place.cpp tests/support/source_path.cpp)
 
 if(with_libfuzzer)
     target_compile_definitions(conf_parsers PRIVATE DISKHB_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

@@ -58,7 +58,7 @@ set(single_threaded
     config/path_config_test.cpp config/volume_roles_test.cpp
     ringd/copy/copy_message_test.cpp ringd/copy/copy_report_test.cpp
     ringd/episode/episode_finder_test.cpp ringd/episode/episode_list_test.cpp firewall/wish_test.cpp
-    ringd/link/change_log_test.cpp ringd/path/loss_proof_test.cpp ringd/path/path_report_test.cpp
+    ring/change_log_test.cpp ringd/path/loss_proof_test.cpp ringd/path/path_report_test.cpp
     ringd/relay/proof_test.cpp
     ringd/relay/relay_test.cpp ringd/route/route_message_test.cpp ringd/route/route_policy_test.cpp
     ringd/tunnel/packet_sender_test.cpp ringd/tunnel/route_table_test.cpp ringd/tunnel/route_window_test.cpp
@@ -98,7 +98,7 @@ set(threaded
     ringd/control_protocol_test.cpp
     ringd/copy/copy_network_test.cpp ringd/copy/copy_runner_test.cpp
     ringd/copy/copy_service_test.cpp
-    ringd/tunnel/tunnel_test.cpp
+    ring/tunnel_test.cpp
     watch/event_hook_test.cpp watch/record_store_test.cpp)
 add_executable(unit_tests ${threaded})
 add_executable(single_threaded_tests ${single_threaded})

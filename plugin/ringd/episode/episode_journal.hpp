@@ -4,9 +4,9 @@
 
 #include <span>
 
+#include "plugin/ring/change_log.hpp"
 #include "plugin/ringd/choice/closing_policy.hpp"
 #include "plugin/ringd/episode/sign.hpp"
-#include "plugin/ringd/link/change_log.hpp"
 
 namespace diskhb::ringd {
 

@@ -9,7 +9,7 @@
 #include <mutex>
 #include <optional>
 
-#include "plugin/ringd/link/running_ring.hpp"
+#include "plugin/ring/running_ring.hpp"
 #include "plugin/ringd/tunnel/route_tunnel.hpp"
 
 namespace diskhb::ringd {

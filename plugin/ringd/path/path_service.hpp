@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "plugin/host/network_record.hpp"
+#include "plugin/ring/running_ring.hpp"
 #include "plugin/ringd/episode/episode_finder.hpp"
 #include "plugin/ringd/episode/episode_journal.hpp"
 #include "plugin/ringd/episode/episode_service.hpp"
-#include "plugin/ringd/link/running_ring.hpp"
 #include "plugin/ringd/path/flow_watch.hpp"
 #include "plugin/ringd/path/link_muter.hpp"
 #include "plugin/ringd/path/loss_report.hpp"

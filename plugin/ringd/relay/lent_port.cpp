@@ -13,7 +13,7 @@
 
 #include "base/bytes.hpp"
 #include "plugin/net/offload.hpp"
-#include "plugin/ringd/tunnel/tun_device.hpp"
+#include "plugin/ring/tun_device.hpp"
 
 namespace diskhb::ringd {
 namespace {

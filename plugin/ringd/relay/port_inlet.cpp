@@ -14,7 +14,7 @@
 #include "plugin/config/route_config.hpp"
 #include "plugin/firewall/evaded_filters.hpp"
 #include "plugin/net/neighbour_packet.hpp"
-#include "plugin/ringd/tunnel/tun_device.hpp"
+#include "plugin/ring/tun_device.hpp"
 
 namespace diskhb::ringd {
 namespace {

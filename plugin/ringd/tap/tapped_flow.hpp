@@ -5,8 +5,8 @@
 
 #include "base/owned_fd.hpp"
 #include "plugin/net/udp_packet.hpp"
+#include "plugin/ring/running_ring.hpp"
 #include "plugin/ringd/choice/copy_policy.hpp"
-#include "plugin/ringd/link/running_ring.hpp"
 #include "plugin/ringd/tap/packet_log.hpp"
 
 namespace diskhb::ringd {

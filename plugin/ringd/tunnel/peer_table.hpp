@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "plugin/config/peer_config.hpp"
-#include "plugin/ringd/tunnel/replaceable.hpp"
+#include "plugin/ring/replaceable.hpp"
 #include "plugin/ringd/tunnel/route_table.hpp"
 
 namespace diskhb::ringd {

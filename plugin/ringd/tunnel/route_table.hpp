@@ -14,7 +14,7 @@
 
 #include "plugin/config/route_config.hpp"
 #include "plugin/net/packet.hpp"
-#include "plugin/ringd/tunnel/replaceable.hpp"
+#include "plugin/ring/replaceable.hpp"
 
 namespace diskhb::ringd {
 

@@ -15,12 +15,12 @@
 
 #include "plugin/config/ring_config.hpp"
 #include "plugin/net/netlink.hpp"
+#include "plugin/ring/tun_reader.hpp"
+#include "plugin/ring/tunnel.hpp"
 #include "plugin/ringd/tunnel/merged_datagram.hpp"
 #include "plugin/ringd/tunnel/packet_sender.hpp"
 #include "plugin/ringd/tunnel/peer_table.hpp"
 #include "plugin/ringd/tunnel/route_table.hpp"
-#include "plugin/ringd/tunnel/tun_reader.hpp"
-#include "plugin/ringd/tunnel/tunnel.hpp"
 
 namespace diskhb::ringd {
 

@@ -7,10 +7,10 @@
 
 #include "device/volume_format.hpp"
 #include "diskhb/node_options.hpp"
+#include "plugin/ring/setup/ring_place.hpp"
+#include "plugin/ring/setup/wanted_rings.hpp"
 #include "plugin/setup/former_name.hpp"
 #include "plugin/setup/node_supply.hpp"
-#include "plugin/setup/ring_place.hpp"
-#include "plugin/setup/wanted_rings.hpp"
 #include "plugin/volume/device_identity.hpp"
 #include "plugin/volume/setup/setup_slots.hpp"
 #include "plugin/volume/tools/device_facts.hpp"

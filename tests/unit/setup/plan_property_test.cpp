@@ -8,7 +8,7 @@
 #include <regex>
 
 #include "model_node.hpp"
-#include "plugin/setup/ring_place.hpp"
+#include "plugin/ring/setup/ring_place.hpp"
 
 namespace diskhb::cli::plan_property_tests {
 namespace {

@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 
 #include "plan_fixture.hpp"
+#include "plugin/ring/setup/former_rings.hpp"
 #include "plugin/setup/former_name.hpp"
-#include "plugin/setup/former_rings.hpp"
 #include "plugin/setup/plan_obstacles.hpp"
 
 namespace diskhb::cli::way_out_tests {

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "plugin/ringd/link/datagram_topic.hpp"
+#include "plugin/ring/datagram_topic.hpp"
 #include "support/sim_random.hpp"
 
 namespace diskhb::ringd::copy_message_tests {

@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "plugin/config/route_config.hpp"
+#include "plugin/ring/datagram_topic.hpp"
 #include "plugin/ringd/copy/copy_message.hpp"
-#include "plugin/ringd/link/datagram_topic.hpp"
 #include "support/sim_random.hpp"
 
 namespace diskhb::ringd::route_message_tests {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/link/ring_interface.hpp"
+#include "plugin/ring/ring_interface.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/tunnel/tunnel.hpp"
+#include "plugin/ring/tunnel.hpp"
 
 #include <unistd.h>
 

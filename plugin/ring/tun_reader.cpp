@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/tunnel/tun_reader.hpp"
+#include "plugin/ring/tun_reader.hpp"
 
 #include <fmt/format.h>
 #include <poll.h>

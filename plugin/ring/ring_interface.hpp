@@ -21,7 +21,7 @@
 
 #include "plugin/config/ring_config.hpp"
 #include "plugin/net/netlink.hpp"
-#include "plugin/ringd/tunnel/tun_device.hpp"
+#include "plugin/ring/tun_device.hpp"
 
 namespace diskhb::ringd {
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <thread>
 
-#include "plugin/ringd/tunnel/tun_device.hpp"
+#include "plugin/ring/tun_device.hpp"
 
 namespace diskhb::ringd {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/tunnel/tun_device.hpp"
+#include "plugin/ring/tun_device.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/link/change_log.hpp"
+#include "plugin/ring/change_log.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

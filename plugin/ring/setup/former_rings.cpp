@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/setup/former_rings.hpp"
+#include "plugin/ring/setup/former_rings.hpp"
 
 #include "plugin/corosync/conf/link_roles.hpp"
 

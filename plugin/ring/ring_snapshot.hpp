@@ -10,7 +10,7 @@
 #include "diskhb/statistics.hpp"
 #include "format/features.hpp"
 #include "plugin/config/ring_config.hpp"
-#include "plugin/ringd/tunnel/tunnel.hpp"
+#include "plugin/ring/tunnel.hpp"
 
 namespace diskhb::ringd {
 

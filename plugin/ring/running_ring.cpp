@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/link/running_ring.hpp"
+#include "plugin/ring/running_ring.hpp"
 
 #include <spdlog/logger.h>
 
@@ -11,7 +11,7 @@
 #include "format/features.hpp"
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/daemon/process.hpp"
-#include "plugin/ringd/link/datagram_topic.hpp"
+#include "plugin/ring/datagram_topic.hpp"
 
 namespace diskhb::ringd {
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/setup/wanted_rings.hpp"
+#include "plugin/ring/setup/wanted_rings.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include "plugin/corosync/conf/link_roles.hpp"
+#include "plugin/ring/setup/ring_place.hpp"
 #include "plugin/setup/config_edit.hpp"
-#include "plugin/setup/ring_place.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/setup/ring_place.hpp"
+#include "plugin/ring/setup/ring_place.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -12,10 +12,10 @@
 #include <string>
 
 #include "plugin/config/ring_config.hpp"
-#include "plugin/ringd/link/change_log.hpp"
-#include "plugin/ringd/link/ring_interface.hpp"
-#include "plugin/ringd/link/ring_snapshot.hpp"
-#include "plugin/ringd/tunnel/tunnel.hpp"
+#include "plugin/ring/change_log.hpp"
+#include "plugin/ring/ring_interface.hpp"
+#include "plugin/ring/ring_snapshot.hpp"
+#include "plugin/ring/tunnel.hpp"
 
 namespace spdlog {
 class logger;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The tunnel on a socket pair instead of a TUN device: both return one packet per read.
-#include "plugin/ringd/tunnel/tunnel.hpp"
+#include "plugin/ring/tunnel.hpp"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

@@ -17,9 +17,9 @@
 #include "diskhb/node.hpp"
 #include "plugin/net/packet.hpp"
 #include "plugin/notes/receipt.hpp"
-#include "plugin/ringd/tunnel/node_bits.hpp"
-#include "plugin/ringd/tunnel/replaceable.hpp"
-#include "plugin/ringd/tunnel/tun_reader.hpp"
+#include "plugin/ring/node_bits.hpp"
+#include "plugin/ring/replaceable.hpp"
+#include "plugin/ring/tun_reader.hpp"
 
 namespace diskhb::ringd {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/config/tuning_config.hpp"
+#include "plugin/ring/keys/tuning_config.hpp"
 
 #include <fmt/format.h>
 
