@@ -38,10 +38,10 @@ set_target_properties(diskhb_command PROPERTIES OUTPUT_NAME diskhb)
 target_link_libraries(diskhb_command PRIVATE diskhb_cli CLI11::CLI11)
 install(TARGETS diskhb_command DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
 add_library(diskhb_ringd_choice STATIC
-    ringd/choice/blame_policy.cpp ringd/choice/cluster_map.cpp ringd/choice/copy_policy.cpp ringd/choice/flow_judge.cpp ringd/choice/network_judge.cpp
+    ringd/choice/blame_policy.cpp ringd/choice/cluster_map.cpp ringd/choice/copy_policy.cpp sensor/flow_judge.cpp sensor/network_judge.cpp
     ringd/choice/closing_policy.cpp ringd/choice/path_policy.cpp ringd/choice/quorum_forecast.cpp notes/receipt.cpp
-    ringd/choice/side_ranking.cpp ringd/choice/split_evidence.cpp ringd/sense/client_evidence.cpp
-    ringd/sense/host_sensor.cpp ringd/sense/host_signs.cpp ringd/sense/inquiry.cpp ringd/sense/relay_proof.cpp ringd/sense/sensed_network.cpp)
+    ringd/choice/side_ranking.cpp ringd/choice/split_evidence.cpp sensor/client_evidence.cpp
+    sensor/host_sensor.cpp sensor/host_signs.cpp sensor/inquiry.cpp sensor/relay_proof.cpp sensor/sensed_network.cpp)
 target_include_directories(diskhb_ringd_choice PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(diskhb_ringd_choice PUBLIC diskhb_internal diskhb_net)
 
@@ -56,7 +56,7 @@ add_library(diskhb_ringd_tunnel STATIC
 target_link_libraries(diskhb_ringd_tunnel PUBLIC diskhb_common)
 
 add_library(diskhb_ringd STATIC
-    ringd/config/node_list.cpp ringd/config/running_addresses.cpp ringd/config/running_settings.cpp
+    ringd/config/node_list.cpp ringd/config/running_addresses.cpp sensor/running_settings.cpp
     ringd/copy/copy_command.cpp ringd/copy/copy_message.cpp ringd/copy/copy_network.cpp ringd/copy/copy_report.cpp
     ringd/copy/copy_runner.cpp ringd/copy/copy_service.cpp
     ringd/episode/episode_finder.cpp ringd/episode/episode_journal.cpp ringd/episode/episode_list.cpp ringd/episode/episode_service.cpp
@@ -67,8 +67,8 @@ add_library(diskhb_ringd STATIC
     ring/change_log.cpp ringd/link/last_resort.cpp ring/ring_interface.cpp ringd/link/ring_traffic.cpp ring/running_ring.cpp
     ringd/route/route_message.cpp ringd/route/route_service.cpp
     ringd/tap/packet_log.cpp ringd/tap/packet_tap.cpp ringd/tap/tap_table.cpp ringd/tap/tapped_flow.cpp
-    ringd/sense/link_monitor.cpp ringd/sense/network_watch.cpp ringd/sense/peer_probe.cpp ringd/sense/probe_socket.cpp ringd/sense/roll_call.cpp
-    ringd/sense/forwarding_watch.cpp ringd/sense/host_reader.cpp ringd/sense/reading_plan.cpp ringd/sense/sensor.cpp ringd/sense/snapshot.cpp
+    sensor/link_monitor.cpp sensor/network_watch.cpp sensor/peer_probe.cpp sensor/probe_socket.cpp sensor/roll_call.cpp
+    sensor/forwarding_watch.cpp sensor/host_reader.cpp sensor/reading_plan.cpp sensor/sensor.cpp sensor/snapshot.cpp
     ringd/path/flow_watch.cpp ringd/path/link_muter.cpp ringd/path/manager_watch.cpp ringd/path/path_report.cpp ringd/path/path_service.cpp
     ringd/path/loss_proof.cpp ringd/path/loss_report.cpp ringd/path/services_report.cpp
     ringd/peer/floating_claims.cpp ringd/peer/host_policy.cpp ringd/peer/host_watch.cpp

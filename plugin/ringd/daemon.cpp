@@ -19,8 +19,8 @@
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/host/corosync_answer.hpp"
-#include "plugin/ringd/config/running_settings.hpp"
 #include "plugin/ringd/link/last_resort.hpp"
+#include "plugin/sensor/running_settings.hpp"
 
 namespace diskhb::ringd {
 

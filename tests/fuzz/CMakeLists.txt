@@ -94,7 +94,7 @@ add_fuzz_targets(packet_parsers EDITS 200000
     SOURCES packet_fuzz.cpp
     PARSERS plugin/net/icmp_echo.cpp plugin/net/ip_address.cpp plugin/net/ip_prefix.cpp plugin/net/packet.cpp
         plugin/net/udp_packet.cpp plugin/config/route_config.cpp plugin/notes/path_view.cpp
-        plugin/ringd/sense/peer_probe.cpp plugin/ringd/peer/floating_claims.cpp plugin/ringd/tunnel/peer_table.cpp
+        plugin/sensor/peer_probe.cpp plugin/ringd/peer/floating_claims.cpp plugin/ringd/tunnel/peer_table.cpp
         plugin/ringd/peer/subnet_list.cpp
         plugin/ringd/tunnel/route_table.cpp plugin/net/neighbour_packet.cpp plugin/net/offload.cpp
         plugin/ringd/relay/relay_message.cpp)

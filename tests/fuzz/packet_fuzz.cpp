@@ -17,8 +17,8 @@
 #include "plugin/ringd/peer/floating_claims.hpp"
 #include "plugin/ringd/peer/subnet_list.hpp"
 #include "plugin/ringd/relay/relay_message.hpp"
-#include "plugin/ringd/sense/peer_probe.hpp"
 #include "plugin/ringd/tunnel/merged_datagram.hpp"
+#include "plugin/sensor/peer_probe.hpp"
 #include "target.hpp"
 
 namespace diskhb::fuzz {

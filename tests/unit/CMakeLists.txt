@@ -36,7 +36,7 @@ set(single_threaded
     log/peer_reader_copy_test.cpp log/peer_reader_limits_test.cpp log/peer_reader_test.cpp
     log/send_log_test.cpp
     net/ip_prefix_test.cpp net/packet_test.cpp net/ports_test.cpp
-    net/host_tables_test.cpp ringd/sense/reading_plan_test.cpp
+    net/host_tables_test.cpp sensor/reading_plan_test.cpp
     pacemaker/action_episodes_test.cpp pacemaker/agents_test.cpp pacemaker/attribute_policy_test.cpp
     pacemaker/history_test.cpp pacemaker/nodes_test.cpp pacemaker/standby_policy_test.cpp
     quorumd/quorum_status_test.cpp
@@ -54,7 +54,7 @@ set(single_threaded
     ringd/config/address_conflict_test.cpp config/ring_config_test.cpp
     ringd/config/node_list_test.cpp config/route_config_test.cpp
     ringd/config/running_addresses_test.cpp
-    ringd/config/running_settings_test.cpp ringd/path/nodes_on_ring_test.cpp
+    sensor/running_settings_test.cpp ringd/path/nodes_on_ring_test.cpp
     config/path_config_test.cpp config/volume_roles_test.cpp
     ringd/copy/copy_message_test.cpp ringd/copy/copy_report_test.cpp
     ringd/episode/episode_finder_test.cpp ringd/episode/episode_list_test.cpp firewall/wish_test.cpp
@@ -90,7 +90,7 @@ set(threaded
     device/block_device_test.cpp device/io_error_test.cpp device/volume_test.cpp
     ${threaded_engine}
     log/beat_log_test.cpp
-    net/datagram_inbox_test.cpp net/netlink_thread_test.cpp ringd/sense/host_reader_test.cpp
+    net/datagram_inbox_test.cpp net/netlink_thread_test.cpp sensor/host_reader_test.cpp
     quorumd/heuristics_test.cpp
     volume/device_identity_test.cpp quorumd/volume/disk_thread_test.cpp
     quorumd/volume/volume_guard_test.cpp

@@ -6,11 +6,11 @@
 
 #include <map>
 
-#include "plugin/ringd/choice/fault_term.hpp"
 #include "plugin/ringd/choice/reasons.hpp"
 #include "plugin/ringd/choice/relay_grace.hpp"
 #include "plugin/ringd/choice/side_ranking.hpp"
 #include "plugin/rules/node_role.hpp"
+#include "plugin/sensor/fault_term.hpp"
 
 namespace diskhb::ringd {
 

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "plugin/notes/receipt.hpp"
-#include "plugin/ringd/choice/flow_tally.hpp"
+#include "plugin/sensor/flow_tally.hpp"
 
 namespace diskhb::ringd {
 

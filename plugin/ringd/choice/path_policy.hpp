@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "plugin/ringd/choice/closing_policy.hpp"
-#include "plugin/rules/own_network.hpp"
+#include "plugin/sensor/own_network.hpp"
 
 namespace diskhb::ringd {
 

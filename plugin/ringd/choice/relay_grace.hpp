@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "plugin/ringd/choice/recorded.hpp"
+#include "plugin/sensor/recorded.hpp"
 
 namespace diskhb::ringd {
 

@@ -5,8 +5,8 @@
 #include "control/ring_status.hpp"
 #include "plugin/ringd/choice/path_policy.hpp"
 #include "plugin/ringd/episode/sign.hpp"
-#include "plugin/ringd/sense/network_watch.hpp"
-#include "plugin/ringd/sense/sensed_network.hpp"
+#include "plugin/sensor/network_watch.hpp"
+#include "plugin/sensor/sensed_network.hpp"
 
 namespace diskhb::ringd {
 

@@ -3,8 +3,8 @@
 // seen. Not thread-safe.
 #pragma once
 
-#include "plugin/ringd/sense/network_watch.hpp"
 #include "plugin/ringd/tap/packet_tap.hpp"
+#include "plugin/sensor/network_watch.hpp"
 
 namespace diskhb::ringd {
 

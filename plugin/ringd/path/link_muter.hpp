@@ -7,7 +7,7 @@
 #include "plugin/config/path_config.hpp"
 #include "plugin/firewall/table_keeper.hpp"
 #include "plugin/ringd/choice/path_policy.hpp"
-#include "plugin/ringd/sense/snapshot.hpp"
+#include "plugin/sensor/snapshot.hpp"
 
 namespace diskhb::ringd {
 

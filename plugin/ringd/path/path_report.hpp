@@ -8,7 +8,7 @@
 
 #include "control/ring_status.hpp"
 #include "plugin/ringd/choice/path_policy.hpp"
-#include "plugin/ringd/sense/network_watch.hpp"
+#include "plugin/sensor/network_watch.hpp"
 
 namespace diskhb::ringd {
 

@@ -21,7 +21,7 @@
 #include "plugin/ringd/path/manager_watch.hpp"
 #include "plugin/ringd/path/path_report.hpp"
 #include "plugin/ringd/replay/path_recorder.hpp"
-#include "plugin/ringd/sense/sensor.hpp"
+#include "plugin/sensor/sensor.hpp"
 
 namespace diskhb::ringd {
 

@@ -6,7 +6,7 @@
 #include "control/ring_status.hpp"
 #include "plugin/config/path_config.hpp"
 #include "plugin/ringd/choice/path_policy.hpp"
-#include "plugin/ringd/sense/host_sensor.hpp"
+#include "plugin/sensor/host_sensor.hpp"
 
 namespace diskhb::ringd {
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "plugin/notes/path_view.hpp"
-#include "plugin/ringd/sense/host_signs.hpp"
+#include "plugin/sensor/host_signs.hpp"
 
 namespace diskhb::ringd {
 

@@ -6,7 +6,7 @@
 #include "plugin/config/ring_config.hpp"
 #include "plugin/ringd/peer/host_policy.hpp"
 #include "plugin/ringd/peer/peer_policy.hpp"
-#include "plugin/ringd/sense/snapshot.hpp"
+#include "plugin/sensor/snapshot.hpp"
 
 namespace diskhb::ringd {
 

@@ -13,7 +13,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "plugin/ringd/choice/network_judge.hpp"
+#include "plugin/sensor/network_judge.hpp"
 
 namespace diskhb::ringd {
 

@@ -21,7 +21,7 @@
 #include "plugin/ringd/peer/peer_policy.hpp"
 #include "plugin/ringd/peer/peer_routes.hpp"
 #include "plugin/ringd/peer/subnet_watch.hpp"
-#include "plugin/ringd/sense/sensor.hpp"
+#include "plugin/sensor/sensor.hpp"
 
 namespace diskhb::ringd {
 

@@ -7,8 +7,8 @@
 #include <map>
 
 #include "plugin/config/peer_config.hpp"
-#include "plugin/ringd/choice/network_judge.hpp"
 #include "plugin/ringd/peer/own_subnets.hpp"
+#include "plugin/sensor/network_judge.hpp"
 
 namespace diskhb::ringd {
 

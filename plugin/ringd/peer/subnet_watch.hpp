@@ -8,8 +8,8 @@
 #include "plugin/net/neighbour_socket.hpp"
 #include "plugin/ringd/peer/shared_subnets.hpp"
 #include "plugin/ringd/peer/subnet_survey.hpp"
-#include "plugin/ringd/sense/background_job.hpp"
-#include "plugin/ringd/sense/snapshot.hpp"
+#include "plugin/sensor/background_job.hpp"
+#include "plugin/sensor/snapshot.hpp"
 
 namespace diskhb::ringd {
 

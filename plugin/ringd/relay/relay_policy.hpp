@@ -4,10 +4,10 @@
 
 #include <map>
 
-#include "plugin/ringd/choice/port_policy.hpp"
 #include "plugin/ringd/choice/reasons.hpp"
-#include "plugin/ringd/choice/recorded.hpp"
 #include "plugin/ringd/relay/relay_message.hpp"
+#include "plugin/sensor/port_policy.hpp"
+#include "plugin/sensor/recorded.hpp"
 
 namespace diskhb::ringd {
 

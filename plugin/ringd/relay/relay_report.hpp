@@ -6,7 +6,7 @@
 
 #include "control/ring_status.hpp"
 #include "plugin/config/path_config.hpp"
-#include "plugin/ringd/sense/relay_proof.hpp"
+#include "plugin/sensor/relay_proof.hpp"
 
 namespace diskhb::ringd {
 

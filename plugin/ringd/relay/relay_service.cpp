@@ -5,7 +5,7 @@
 
 #include "base/thread_name.hpp"
 #include "plugin/daemon/main_loop.hpp"
-#include "plugin/ringd/sense/client_evidence.hpp"
+#include "plugin/sensor/client_evidence.hpp"
 #include "plugin/volume/relay_scope.hpp"
 
 namespace diskhb::ringd {

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "plugin/ringd/replay/save_pace.hpp"
-#include "plugin/ringd/sense/background_job.hpp"
+#include "plugin/sensor/background_job.hpp"
 
 namespace diskhb::ringd {
 

@@ -22,7 +22,7 @@
 #include "plugin/ringd/link/ring_traffic.hpp"
 #include "plugin/ringd/route/route_message.hpp"
 #include "plugin/ringd/route/route_policy.hpp"
-#include "plugin/ringd/sense/sensor.hpp"
+#include "plugin/sensor/sensor.hpp"
 
 namespace diskhb::ringd {
 

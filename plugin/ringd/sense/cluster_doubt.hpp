@@ -4,7 +4,7 @@
 #pragma once
 
 #include "plugin/ringd/choice/path_policy.hpp"
-#include "plugin/ringd/sense/host_sensor.hpp"
+#include "plugin/sensor/host_sensor.hpp"
 
 namespace diskhb::ringd {
 

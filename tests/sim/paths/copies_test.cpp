@@ -7,7 +7,7 @@
 #include <set>
 
 #include "plugin/ringd/choice/copy_policy.hpp"
-#include "plugin/ringd/choice/flow_judge.hpp"
+#include "plugin/sensor/flow_judge.hpp"
 #include "support/sim_random.hpp"
 
 namespace diskhb::copies_sim {

@@ -5,7 +5,7 @@
 
 #include <random>
 
-#include "plugin/ringd/sense/host_sensor.hpp"
+#include "plugin/sensor/host_sensor.hpp"
 #include "service_world.hpp"
 
 namespace diskhb::paths_sim {

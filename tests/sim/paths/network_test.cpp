@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "plugin/ringd/choice/flow_judge.hpp"
+#include "plugin/sensor/flow_judge.hpp"
 #include "support/sim_random.hpp"
 
 namespace diskhb::paths_sim {

@@ -6,7 +6,7 @@
 
 #include "plugin/health/findings.hpp"
 #include "plugin/host/pacemaker_health.hpp"
-#include "plugin/ringd/choice/flow_judge.hpp"
+#include "plugin/sensor/flow_judge.hpp"
 
 namespace diskhb::cli::drill_check_tests {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "plugin/ringd/sense/peer_probe.hpp"
+#include "plugin/sensor/peer_probe.hpp"
 
 namespace diskhb::ringd::peer_policy_tests {
 namespace {

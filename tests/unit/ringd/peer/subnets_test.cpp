@@ -5,8 +5,8 @@
 #include "plugin/net/udp_packet.hpp"
 #include "plugin/ringd/peer/shared_subnets.hpp"
 #include "plugin/ringd/peer/subnet_survey.hpp"
-#include "plugin/ringd/sense/peer_probe.hpp"
 #include "plugin/ringd/tunnel/peer_table.hpp"
+#include "plugin/sensor/peer_probe.hpp"
 
 namespace diskhb::ringd::subnets_tests {
 namespace {

@@ -9,8 +9,8 @@
 #include "plugin/net/icmp_echo.hpp"
 #include "plugin/net/udp_packet.hpp"
 #include "plugin/ringd/relay/relay_message.hpp"
-#include "plugin/ringd/sense/forwarding_watch.hpp"
-#include "plugin/ringd/sense/relay_proof.hpp"
+#include "plugin/sensor/forwarding_watch.hpp"
+#include "plugin/sensor/relay_proof.hpp"
 #include "plugin/volume/relay_scope.hpp"
 
 namespace diskhb::ringd::proof_tests {

@@ -7,7 +7,7 @@
 #include "plugin/net/offload.hpp"
 #include "plugin/net/udp_packet.hpp"
 #include "plugin/ringd/relay/next_hops.hpp"
-#include "plugin/ringd/sense/inquiry.hpp"
+#include "plugin/sensor/inquiry.hpp"
 
 namespace diskhb::ringd::of_relay_test {
 

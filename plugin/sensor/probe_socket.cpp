@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/sensor/probe_socket.hpp"
+
+#include <linux/pkt_sched.h>
+#include <netinet/ip.h>
+
+#include <algorithm>
+#include <cstring>
+#include <vector>
+
+#include "base/bytes.hpp"
+#include "plugin/net/endpoint.hpp"
+
+namespace diskhb::ringd {
+
+namespace {
+
+using boost::asio::ip::udp;
+
+constexpr int jumbo_bytes = 9000;
+// A flood of datagrams must not keep the loop from its timers.
+constexpr unsigned reads_in_a_row = 64;
+
+void set_option(int fd, int level, int name, int value) {
+    (void)setsockopt(fd, level, name, &value, sizeof value);
+}
+
+// By the kernel's time stamp, which is of the wall clock.
+std::chrono::nanoseconds waited_in_socket(msghdr& message) {
+    const cmsghdr* const part = CMSG_FIRSTHDR(&message);
+    if (part == nullptr || part->cmsg_level != SOL_SOCKET || part->cmsg_type != SCM_TIMESTAMPNS) {
+        return {};
+    }
+    timespec stamp{};
+    std::memcpy(&stamp, CMSG_DATA(part), sizeof stamp);
+    const std::chrono::nanoseconds waited = std::chrono::system_clock::now().time_since_epoch() -
+                                            std::chrono::seconds(stamp.tv_sec) -
+                                            std::chrono::nanoseconds(stamp.tv_nsec);
+    return std::clamp<std::chrono::nanoseconds>(waited, {}, std::chrono::hours(1));
+}
+
+}  // namespace
+
+boost::system::error_code probe_socket::open() {
+    if (socket_.is_open()) {
+        return {};
+    }
+    if (const auto error = net::bind_freely(socket_, {net::to_asio(own_), port_})) {
+        return error;
+    }
+    // Probes to dead nodes wait for ARP, and must not fill the buffer for the others. Those to a
+    // node that stalls must not be lost.
+    const int fd = socket_.native_handle();
+    set_option(fd, SOL_SOCKET, SO_SNDBUFFORCE, 4 << 20);
+    set_option(fd, SOL_SOCKET, SO_RCVBUFFORCE, 4 << 20);
+    set_option(fd, SOL_SOCKET, SO_TIMESTAMPNS, 1);
+    // As knet does, so that the probes fare as its packets do.
+    if (own_.family == net::ip_family::v4) {
+        set_option(fd, IPPROTO_IP, IP_TOS, IPTOS_LOWDELAY);
+        set_option(fd, IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_PROBE);
+    } else {
+        set_option(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_PROBE);
+    }
+    set_option(fd, SOL_SOCKET, SO_PRIORITY, TC_PRIO_INTERACTIVE);
+    wait();
+    return {};
+}
+
+void probe_socket::close() {
+    boost::system::error_code ignored;
+    (void)socket_.close(ignored);
+}
+
+udp::endpoint probe_socket::other_end(const peer_probe& probe) const {
+    return {net::to_asio(probe.source == own_ ? probe.target : probe.source), port_};
+}
+
+boost::system::error_code probe_socket::send(const peer_probe& probe, const probe_trailer& trailer,
+                                             std::size_t bytes) {
+    std::vector<std::byte> datagram(std::max(bytes, probe_datagram_bytes));
+    store_bytes(datagram, 0, encode(probe));
+    store(datagram, peer_probe_bytes, trailer.held_us);
+    store(datagram, peer_probe_bytes + 4, trailer.life);
+    boost::system::error_code error;
+    socket_.send_to(boost::asio::buffer(datagram, bytes), other_end(probe), 0, error);
+    return error;
+}
+
+std::uint32_t probe_socket::datagram_bytes_most(const net::ip_address& to) {
+    udp::socket asking(socket_.get_executor());
+    auto error = net::bind_freely(asking, {net::to_asio(own_), 0});
+    if (!error) {
+        (void)asking.connect({net::to_asio(to), port_}, error);
+    }
+    const bool is_v4 = to.family == net::ip_family::v4;
+    int mtu = 0;
+    socklen_t size = sizeof mtu;
+    if (error || getsockopt(asking.native_handle(), is_v4 ? IPPROTO_IP : IPPROTO_IPV6,
+                            is_v4 ? IP_MTU : IPV6_MTU, &mtu, &size) != 0) {
+        return 0;
+    }
+    return static_cast<std::uint32_t>(std::clamp(mtu, 576, jumbo_bytes) - (is_v4 ? 28 : 48));
+}
+
+void probe_socket::wait() {
+    socket_.async_wait(udp::socket::wait_read,
+                       [this, self = shared_from_this()](const boost::system::error_code&) {
+                           for (unsigned count = 0;
+                                count < reads_in_a_row && socket_.is_open() && receive(); ++count) {
+                           }
+                           if (socket_.is_open()) {
+                               wait();
+                           }
+                       });
+}
+
+bool probe_socket::receive() {
+    std::array<std::byte, probe_datagram_bytes> buffer{};
+    alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(timespec))> control{};
+    udp::endpoint sender;
+    iovec piece{buffer.data(), buffer.size()};
+    msghdr message{};
+    message.msg_name = sender.data();
+    message.msg_namelen = static_cast<socklen_t>(sender.capacity());
+    message.msg_iov = &piece;
+    message.msg_iovlen = 1;
+    message.msg_control = control.data();
+    message.msg_controllen = control.size();
+    const ssize_t size = recvmsg(socket_.native_handle(), &message, MSG_DONTWAIT);
+    if (size < 0) {
+        return false;
+    }
+    const auto probe = parse_peer_probe(std::span(buffer).first(static_cast<std::size_t>(size)));
+    if (probe && (probe->is_reply ? probe->source : probe->target) == own_ &&
+        (probe->tests_firewalls() || sender == other_end(*probe))) {
+        probe_arrival arrival{*probe, {}, waited_in_socket(message)};
+        if (size == std::ssize(buffer)) {
+            arrival.trailer = {load<std::uint32_t>(buffer, peer_probe_bytes),
+                               load<std::uint32_t>(buffer, peer_probe_bytes + 4)};
+        }
+        on_probe_(arrival);
+    }
+    return true;
+}
+
+}  // namespace diskhb::ringd

@@ -1,0 +1,371 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/sensor/sensed_network.hpp"
+
+#include "base/crc32c.hpp"
+
+namespace diskhb::ringd {
+namespace {
+
+using rules::network_state;
+using rules::witness_proof;
+
+constexpr unsigned ban_lasts = 6000;
+constexpr std::size_t bans_most = 256;
+// The state that another node tells may be overdue for a moment.
+constexpr unsigned comparison_lasts = 10;
+// One ping may pass just before the probes do again.
+constexpr unsigned filter_after = 2;
+// With the relay, where no probes between nodes would show a silent NIC.
+constexpr unsigned steps_per_watchful_question = 10;
+
+template <class Element>
+void add_missing(std::vector<Element>& to, const std::vector<Element>& more) {
+    for (const Element& each : more) {
+        if (std::ranges::count(to, each) == 0) {
+            to.push_back(each);
+        }
+    }
+}
+
+std::uint32_t hash_of(std::span<const std::byte> bytes) {
+    crc32c sum;
+    sum.update(bytes);
+    return sum.value();
+}
+
+rules::network_key key_of(const net::attached_network& network) {
+    rules::network_key key;
+    key.name = static_cast<std::uint16_t>(hash_of(std::as_bytes(std::span(network.link.name))));
+    std::set<net::ip_prefix> subnets;
+    for (const net::prefix_route& each : network.routes) {
+        const net::ip_prefix& prefix = each.destination;
+        key.has_default_route |= prefix.bits == 0;
+        if (!each.gateway && prefix.address.is_routable_unicast() &&
+            prefix.bits < prefix.address.host_prefix_bits()) {
+            subnets.insert(prefix);
+        }
+    }
+    if (network.cluster_link) {
+        key.id = 1 + *network.cluster_link;
+    } else if (!subnets.empty()) {
+        key.id = std::max(hash_of(std::as_bytes(std::span(subnets.begin()->address.bytes))),
+                          rules::network_key::links_most + 1);
+    }
+    return key;
+}
+
+}  // namespace
+
+void sensed_network::take(net::attached_network fresh, bool is_calm, bool keeps_link) {
+    const auto has_address = [](const net::attached_network& one) {
+        return std::ranges::any_of(one.addresses, &net::ip_address::is_routable_unicast);
+    };
+    is_faulty_ = !is_calm || !fresh.has_carrier || !seen_.has_carrier || keeps_link ||
+                 is_lost(facts_.view.state) || !has_address(fresh);
+    fresh.has_storage |= is_faulty_ && facts_.has_storage;  // its connections may have ended
+    if (fresh.has_storage && fresh.cluster_link && fresh.clients == net::client_sign::none) {
+        fresh.clients = net::client_sign::possible;
+        fresh.reason = fresh.link.name + " leads to storage";
+    }
+    seen_ = fresh;
+    if (is_faulty_) {
+        keep_settings(fresh);
+    }
+    if (keeps_link) {
+        fresh.cluster_link = facts_.cluster_link;
+    }
+    static_cast<net::attached_network&>(facts_) = std::move(fresh);
+    facts_.view.key = key_of(facts_);
+    // The services take the signs of their clients away with them.
+    if (seen_.clients >= facts_.view.clients) {
+        facts_.view.clients = seen_.clients;
+        own_reason_ = seen_.reason;
+    }
+}
+
+void sensed_network::keep_settings(net::attached_network& fresh) const {
+    // An address that is still there, but no longer fixed, has gone into a mesh.
+    std::ranges::copy_if(
+        facts_.fixed, std::inserter(fresh.fixed, fresh.fixed.end()),
+        [&](const auto& each) { return std::ranges::count(fresh.addresses, each) == 0; });
+    add_missing(fresh.routes, facts_.routes);
+    add_missing(fresh.gateways, facts_.gateways);
+}
+
+bool sensed_network::can_ask(const net::ip_address& address) const {
+    return facts_.link.mac && std::ranges::any_of(facts_.routes, [&](const auto& each) {
+               return !each.gateway && each.destination.contains(address);
+           });
+}
+
+void sensed_network::hear(const std::vector<const rules::network_view*>& told,
+                          const net::host_network& host) {
+    facts_.clients = facts_.view.clients;
+    facts_.reason = own_reason_;
+    facts_.works_elsewhere = facts_.is_shared = facts_.is_lit_elsewhere = false;
+    told_.clear();
+    for (const rules::network_view* const theirs : told) {
+        if (theirs->clients > facts_.clients) {
+            facts_.clients = theirs->clients;
+            facts_.reason = "another node sees clients on " + facts_.link.name;
+        }
+        facts_.works_elsewhere |= theirs->state == network_state::answers;
+        facts_.is_shared |= theirs->key.id != 0 && theirs->key.id == facts_.view.key.id;
+        facts_.is_lit_elsewhere |= theirs->state != network_state::no_carrier;
+        for (const rules::told_witness& each : theirs->witnesses) {
+            if (each.proof == witness_proof::inside && bans_.size() < bans_most) {
+                bans_[each.address].steps_left = ban_lasts;
+            } else if (const auto homes = host.with_address(each.address);
+                       each.address.is_link_local() ? homes.contains(facts_.link.index)
+                                                    : !homes.empty()) {
+                ban(each.address);
+            }
+            if (can_ask(each.address)) {
+                told_.push_back(each);
+                // A virtual IP in a further subnet can give the network another id.
+                facts_.is_shared |= each.address.is_routable_unicast();
+            }
+        }
+    }
+    // A virtual IP that has come here.
+    for (const net::ip_address& each : facts_.addresses) {
+        if (is_witness(each)) {
+            ban(each);
+        }
+    }
+}
+
+void sensed_network::ban(const net::ip_address& address) {
+    if (bans_.size() < bans_most || bans_.contains(address)) {
+        bans_[address] = {true, ban_lasts};
+    }
+}
+
+bool sensed_network::is_witness(const net::ip_address& address) const {
+    return gateways_.has(address) || hosts_.has(address);
+}
+
+void sensed_network::step(const moment& now, std::span<const answer> answers,
+                          question_list& questions) {
+    if (seen_.clients >= facts_.view.clients || !now.is_calm ||
+        (facts_.link.up && !facts_.has_carrier)) {
+        sign_left_ = sign_lasts;
+    } else if (sign_left_ == 0 || --sign_left_ == 0) {
+        facts_.view.clients = seen_.clients;
+        own_reason_ = seen_.reason;
+    }
+    for (auto& [address, record] : bans_) {
+        record.steps_left -= now.is_calm ? 1 : 0;
+    }
+    std::erase_if(bans_, [](const auto& each) { return each.second.steps_left == 0; });
+
+    const auto feed = [&](inquiry& whom, std::vector<net::ip_address> listed, bool are_gateways) {
+        const auto is_unfit = [&](const net::ip_address& address) {
+            return bans_.contains(address) || (!are_gateways && gateways_.has(address));
+        };
+        auto told = told_;
+        std::erase_if(told, [&](const auto& each) {
+            return each.is_gateway != are_gateways || is_unfit(each.address);
+        });
+        std::erase_if(listed, is_unfit);
+        whom.take(listed, told, is_faulty_ || !now.is_calm || is_lost(facts_.view.state));
+        for (const auto& [address, record] : bans_) {
+            whom.drop(address);
+        }
+    };
+    feed(gateways_, seen_.gateways, true);
+    feed(hosts_, seen_.hosts, false);
+
+    const bool is_watched = now.has_relay && facts_.fixed.empty() && facts_.is_shared;
+    ask_witnesses(now, is_watched, answers, questions);
+    facts_.is_in_doubt = now.is_in_doubt;
+    write_view();
+    if (!facts_.has_carrier || facts_.view.state == network_state::answers) {
+        has_worked_ = true;
+    } else if (!now.is_in_doubt && is_lost(facts_.view.state)) {
+        has_worked_ = false;
+    }
+    facts_.has_witness = now.is_asked && (gateways_.has_witness() || hosts_.has_witness());
+    follow_filter(now, answers, questions);
+    facts_.reach = reach(now);
+    const bool is_silent =
+        is_watched && facts_.works_elsewhere && facts_.view.state <= network_state::silent;
+    facts_.silent_for = is_silent ? facts_.silent_for + 1 : 0;
+}
+
+void sensed_network::ask_witnesses(const moment& now, bool is_watched,
+                                   std::span<const answer> answers, question_list& questions) {
+    const inquiry::moment asked{
+        facts_.link.index,
+        facts_.has_carrier,
+        now.is_in_doubt,
+        is_watched ? steps_per_watchful_question : inquiry::steps_per_idle_question,
+        now.is_new_doubt,
+        true};
+    if (now.is_asked) {
+        gateways_.step(asked, answers, questions);
+    } else {
+        gateways_.rest();
+    }
+    // The hosts matter without a gateway that answers, and where each room may have its own.
+    compares_for_ = now.may_be_divided ? comparison_lasts : std::max(compares_for_, 1U) - 1;
+    if (now.is_asked && (gateways_.is_empty() || gateways_.is_overdue() || compares_for_ != 0)) {
+        inquiry::moment of_hosts = asked;
+        of_hosts.compares = compares_for_ != 0;
+        hosts_.step(of_hosts, answers, questions);
+    } else {
+        hosts_.rest();
+    }
+}
+
+void sensed_network::follow_relay(const relay_moment& now, question_list& questions) {
+    if (!now.is_relayed) {
+        if (std::exchange(facts_.relay, relay_state::off) != relay_state::off) {
+            proof_ = {};
+        }
+        return;
+    }
+    relay_proof::moment asked{facts_.link.index, facts_.addresses, witnesses_of_relay()};
+    std::erase_if(asked.addresses, [](const auto& each) { return !each.is_routable_unicast(); });
+    facts_.relay = proof_.step(asked, now.answers, questions);
+    if (facts_.relay != relay_state::complete) {
+        return;
+    }
+    if (has_lost_settings()) {
+        facts_.relay = relay_state::withdrawn;
+    } else if (facts_.has_guests) {
+        facts_.relay = relay_state::guests;
+    } else if (has_policy_routing()) {
+        facts_.relay = relay_state::policy_routing;
+    } else {
+        facts_.relay = now.at_best;
+    }
+}
+
+// The relay finds the next hop by the destination alone.
+bool sensed_network::has_policy_routing() const {
+    return std::ranges::any_of(seen_.routes, [&](const net::prefix_route& one) {
+        return one.table_id != 0 && one.gateway &&
+               std::ranges::any_of(seen_.routes, [&](const net::prefix_route& other) {
+                   return other.table_id != one.table_id && other.gateway &&
+                          other.gateway->family == one.gateway->family &&
+                          other.gateway != one.gateway;
+               });
+    });
+}
+
+// A diskhbd that has started after the loss knows the gateway only from the others. Virtual IPs do
+// not count, since Pacemaker stops them for a planned move.
+bool sensed_network::has_lost_settings() const {
+    const auto lacks = [](const auto& present) {
+        return [&present](const auto& each) { return std::ranges::count(present, each) == 0; };
+    };
+    const auto is_lost_route = [&](const net::prefix_route& each) {
+        const net::ip_prefix& to = each.destination;
+        return lacks(seen_.routes)(each) &&
+               (each.gateway || to.bits < to.address.host_prefix_bits());
+    };
+    return std::ranges::any_of(facts_.fixed, lacks(seen_.addresses)) ||
+           std::ranges::any_of(facts_.routes, is_lost_route) ||
+           (seen_.gateways.empty() && !gateways_.is_empty());
+}
+
+// The answer of a host on the subnet says nothing about clients behind a gateway that works.
+std::vector<net::ip_address> sensed_network::witnesses_of_relay() const {
+    auto all = gateways_.addresses();
+    const auto gateways = all;
+    std::ranges::copy_if(hosts_.addresses(), std::back_inserter(all), [&](const auto& each) {
+        return !gateways_.answers_pings_elsewhere() ||
+               std::ranges::count(gateways, each.family, &net::ip_address::family) == 0;
+    });
+    return all;
+}
+
+network_state sensed_network::state() const {
+    const network_state gateway = gateways_.state();
+    const network_state host = hosts_.state();
+    if (!facts_.has_carrier) {
+        return network_state::no_carrier;
+    }
+    if (gateways_.is_empty()) {
+        return host;
+    }
+    if (!is_lost(gateway)) {
+        return gateway;
+    }
+    if (host == network_state::answers) {
+        // A host that answers only ARP does not disprove a firewall.
+        const bool is_filtered =
+            gateway == network_state::filtered && !hosts_.has_proof(witness_proof::ping);
+        return is_filtered ? gateway : network_state::without_gateway;
+    }
+    return is_lost(host) ? std::max(gateway, host) : gateway;
+}
+
+// If pings reach a node but its probes do not, a firewall drops by protocol. It may drop the
+// clients' packets too, whatever the witnesses answer. The reply may come over the ring.
+void sensed_network::follow_filter(const moment& now, std::span<const answer> answers,
+                                   question_list& questions) {
+    if (!now.missed_node) {
+        missed_for_ = pings_passed_ = 0;
+        return;
+    }
+    pings_passed_ += std::ranges::any_of(answers,
+                                         [&](const answer& each) {
+                                             return each.kind == question_kind::ping &&
+                                                    each.address == *now.missed_node;
+                                         })
+                         ? 1
+                         : 0;
+    // Each ping into the void makes the kernel ask by ARP, so there are few.
+    const unsigned period = missed_for_ < steps_per_watchful_question ? 2 : inquiry::ping_lasts;
+    if (compares_for_ != 0 && now.is_asked && pings_passed_ < filter_after &&
+        missed_for_++ % period == 0) {
+        questions.add({question_kind::ping, facts_.link.index, *now.missed_node});
+    }
+}
+
+// A firewall, or a router that is down, shows neither that clients are served nor that none is.
+rules::client_reach sensed_network::reach(const moment& now) const {
+    using enum rules::client_reach;
+    if (!facts_.has_carrier) {
+        return lost;
+    }
+    if (has_lost_settings()) {
+        return unknown;
+    }
+    if (!facts_.has_witness) {
+        return now.reaches_node ? served : by_carrier;
+    }
+    if ((gateways_.is_empty() ? hosts_ : gateways_).answers_since_doubt()) {
+        // Each of two rooms may have a router that answers.
+        const bool is_divided =
+            now.misses_qnetd || (compares_for_ != 0 && hosts_.misses_told_witness());
+        return is_divided || pings_passed_ >= filter_after ? unknown : served;
+    }
+    return facts_.view.state == network_state::silent && has_worked_ && !now.reaches_node ? lost
+                                                                                          : unknown;
+}
+
+void sensed_network::write_view() {
+    rules::network_view& view = facts_.view;
+    view.state = state();
+    const bool by_gateway = !gateways_.is_empty() && !is_lost(gateways_.state());
+    view.answered_percent = (by_gateway ? gateways_ : hosts_).answered_percent();
+    view.witnesses.clear();
+    // Only while another node names it, so that few addresses need room.
+    for (const rules::told_witness& each : told_) {
+        const auto found = bans_.find(each.address);
+        const rules::told_witness veto{each.address, witness_proof::inside};
+        if (found != bans_.end() && found->second.is_ours && each.proof != witness_proof::inside) {
+            add_missing(view.witnesses, {veto});
+        }
+    }
+    for (const inquiry* const each : {&gateways_, &hosts_}) {
+        if (const auto witness = each->to_tell()) {
+            view.witnesses.push_back(*witness);
+        }
+    }
+}
+
+}  // namespace diskhb::ringd
