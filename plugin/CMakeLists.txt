@@ -38,15 +38,15 @@ set_target_properties(diskhb_command PROPERTIES OUTPUT_NAME diskhb)
 target_link_libraries(diskhb_command PRIVATE diskhb_cli CLI11::CLI11)
 install(TARGETS diskhb_command DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
 add_library(diskhb_ringd_choice STATIC
-    ringd/choice/blame_policy.cpp ringd/choice/cluster_map.cpp ringd/choice/copy_policy.cpp sensor/flow_judge.cpp sensor/network_judge.cpp
-    ringd/choice/closing_policy.cpp ringd/choice/path_policy.cpp ringd/choice/quorum_forecast.cpp notes/receipt.cpp
-    ringd/choice/side_ranking.cpp ringd/choice/split_evidence.cpp sensor/client_evidence.cpp
+    paths/policy/blame_policy.cpp paths/policy/cluster_map.cpp paths/policy/copy_policy.cpp sensor/flow_judge.cpp sensor/network_judge.cpp
+    paths/policy/closing_policy.cpp paths/policy/path_policy.cpp paths/policy/quorum_forecast.cpp notes/receipt.cpp
+    paths/policy/side_ranking.cpp paths/policy/split_evidence.cpp sensor/client_evidence.cpp
     sensor/host_sensor.cpp sensor/host_signs.cpp sensor/inquiry.cpp sensor/relay_proof.cpp sensor/sensed_network.cpp)
 target_include_directories(diskhb_ringd_choice PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(diskhb_ringd_choice PUBLIC diskhb_internal diskhb_net)
 
 add_library(diskhb_ringd_replay STATIC
-    ringd/replay/decision_store.cpp ringd/replay/path_recorder.cpp ringd/replay/reason_watch.cpp ringd/replay/step_tape.cpp
+    paths/replay/decision_store.cpp paths/replay/path_recorder.cpp paths/replay/reason_watch.cpp paths/replay/step_tape.cpp
     ringd/relay/relay_policy.cpp ringd/relay/relay_recorder.cpp)
 target_link_libraries(diskhb_ringd_replay PUBLIC diskhb_common)
 
@@ -59,18 +59,18 @@ add_library(diskhb_ringd STATIC
     ringd/config/node_list.cpp ringd/config/running_addresses.cpp sensor/running_settings.cpp
     ringd/copy/copy_command.cpp ringd/copy/copy_message.cpp ringd/copy/copy_network.cpp ringd/copy/copy_report.cpp
     ringd/copy/copy_runner.cpp ringd/copy/copy_service.cpp
-    ringd/episode/episode_finder.cpp ringd/episode/episode_journal.cpp ringd/episode/episode_list.cpp ringd/episode/episode_service.cpp
-    ringd/episode/nic_signs.cpp ringd/episode/node_signs.cpp ringd/episode/pair_signs.cpp ringd/episode/ring_sights.cpp ringd/episode/scene.cpp
-    ringd/episode/sign.cpp
+    paths/episode/episode_finder.cpp paths/episode/episode_journal.cpp paths/episode/episode_list.cpp paths/episode/episode_service.cpp
+    paths/episode/nic_signs.cpp paths/episode/node_signs.cpp paths/episode/pair_signs.cpp paths/episode/ring_sights.cpp paths/episode/scene.cpp
+    paths/episode/sign.cpp
     firewall/detour_table.cpp firewall/netfilter_socket.cpp ringd/kernel/reconciler.cpp firewall/table_keeper.cpp
     firewall/chain_reader.cpp firewall/evaded_filters.cpp firewall/wish.cpp
     ring/change_log.cpp ringd/link/last_resort.cpp ring/ring_interface.cpp ringd/link/ring_traffic.cpp ring/running_ring.cpp
     ringd/route/route_message.cpp ringd/route/route_service.cpp
-    ringd/tap/packet_log.cpp ringd/tap/packet_tap.cpp ringd/tap/tap_table.cpp ringd/tap/tapped_flow.cpp
+    paths/tap/packet_log.cpp paths/tap/packet_tap.cpp paths/tap/tap_table.cpp paths/tap/tapped_flow.cpp
     sensor/link_monitor.cpp sensor/network_watch.cpp sensor/peer_probe.cpp sensor/probe_socket.cpp sensor/roll_call.cpp
     sensor/forwarding_watch.cpp sensor/host_reader.cpp sensor/reading_plan.cpp sensor/sensor.cpp sensor/snapshot.cpp
-    ringd/path/flow_watch.cpp ringd/path/link_muter.cpp ringd/path/manager_watch.cpp ringd/path/path_report.cpp ringd/path/path_service.cpp
-    ringd/path/loss_proof.cpp ringd/path/loss_report.cpp ringd/path/services_report.cpp
+    paths/flow_watch.cpp paths/link_muter.cpp paths/manager_watch.cpp paths/path_report.cpp paths/path_service.cpp
+    paths/loss_proof.cpp paths/loss_report.cpp paths/services_report.cpp
     ringd/peer/floating_claims.cpp ringd/peer/host_policy.cpp ringd/peer/host_watch.cpp
     ringd/peer/own_subnets.cpp ringd/peer/shared_subnets.cpp ringd/peer/subnet_list.cpp ringd/peer/subnet_survey.cpp ringd/peer/subnet_watch.cpp
     ringd/peer/peer_policy.cpp ringd/peer/peer_routes.cpp ringd/peer/peer_service.cpp
@@ -137,7 +137,7 @@ target_sources(diskhb_common PRIVATE
     corosync/cfg.cpp corosync/cmap.cpp corosync/connection.cpp corosync/cpg.cpp corosync/cs_error.cpp corosync/link_states.cpp corosync/node_paths.cpp corosync/quorum.cpp
     corosync/votequorum.cpp corosync/maintenance_group.cpp corosync/held_requests.cpp corosync/process_id.cpp)
 target_sources(diskhb_common PRIVATE
-    config/cluster_config.cpp config/host_config.cpp config/host_list.cpp config/path_config.cpp config/peer_config.cpp config/quorum_config.cpp
+    config/cluster_config.cpp config/host_config.cpp config/host_list.cpp paths/keys/path_config.cpp config/peer_config.cpp config/quorum_config.cpp
     config/quorum_rules.cpp config/ring_config.cpp config/route_config.cpp config/sbd_settings.cpp config/settings.cpp
     config/toml_section.cpp ring/keys/tuning_config.cpp config/volume_roles.cpp)
 target_sources(diskhb_common PRIVATE

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "format/program_version.hpp"
-#include "plugin/rules/path_rules.hpp"
+#include "plugin/paths/keys/path_rules.hpp"
 #include "plugin/text/reply_text.hpp"
 
 namespace diskhb::health {

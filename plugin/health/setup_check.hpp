@@ -16,7 +16,7 @@
 #include "plugin/health/layout_gaps.hpp"
 #include "plugin/health/network_needs.hpp"
 #include "plugin/health/relay_firewall.hpp"
-#include "plugin/rules/path_rules.hpp"
+#include "plugin/paths/keys/path_rules.hpp"
 #include "plugin/volume/storage_facts.hpp"
 
 namespace diskhb::cli {

@@ -12,7 +12,7 @@
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/model/relay_interface.hpp"
 #include "plugin/net/network_use.hpp"
-#include "plugin/rules/path_rules.hpp"
+#include "plugin/paths/keys/path_rules.hpp"
 
 namespace diskhb::health {
 

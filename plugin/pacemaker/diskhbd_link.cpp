@@ -8,7 +8,7 @@
 #include "diskhb/error.hpp"
 #include "plugin/host/network_record.hpp"
 #include "plugin/pacemaker/former_keeper.hpp"
-#include "plugin/rules/silence.hpp"
+#include "plugin/paths/policy/silence.hpp"
 
 namespace diskhb::pacemaker {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "control/control_client.hpp"
 #include "plugin/pacemaker/tool_run.hpp"
-#include "plugin/rules/node_role.hpp"
+#include "plugin/paths/policy/node_role.hpp"
 
 namespace diskhb::pacemaker {
 

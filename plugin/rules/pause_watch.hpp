@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "plugin/rules/node_role.hpp"
+#include "plugin/paths/policy/node_role.hpp"
 
 namespace diskhb::rules {
 

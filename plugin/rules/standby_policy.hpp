@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "plugin/rules/node_role.hpp"
+#include "plugin/paths/policy/node_role.hpp"
 
 namespace diskhb::rules {
 

@@ -13,7 +13,7 @@
 
 #include "plugin/corosync/cmap.hpp"
 #include "plugin/corosync/link_states.hpp"
-#include "plugin/rules/path_rules.hpp"
+#include "plugin/paths/keys/path_rules.hpp"
 
 namespace diskhb::ringd {
 

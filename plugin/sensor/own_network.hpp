@@ -2,7 +2,7 @@
 // What the sensor tells the choice about this node's networks. Plain values.
 #pragma once
 
-#include "plugin/rules/path_rules.hpp"
+#include "plugin/paths/keys/path_rules.hpp"
 
 namespace diskhb::rules {
 

@@ -3,7 +3,7 @@
 // Pure functions; thread-safe.
 #pragma once
 
-#include "plugin/rules/path_rules.hpp"
+#include "plugin/paths/keys/path_rules.hpp"
 #include "plugin/setup/setup_plan.hpp"
 
 namespace diskhb::cli {

@@ -5,8 +5,8 @@
 
 #include "plugin/health/cib.hpp"
 #include "plugin/health/service_check.hpp"
+#include "plugin/paths/keys/path_rules.hpp"
 #include "plugin/ring/setup/ring_place.hpp"
-#include "plugin/rules/path_rules.hpp"
 #include "plugin/setup/setup_quorum.hpp"
 
 namespace diskhb::cli {

@@ -114,7 +114,7 @@ add_fuzz_targets(json_parsers EDITS 30000 DICTIONARY json.dict
 add_fuzz_targets(replay_parsers EDITS 30000
     TARGETS saved_decisions
     SOURCES decision_fuzz.cpp
-    PARSERS plugin/ringd/replay/step_tape.cpp tests/sim/replay/decision_file.cpp)
+    PARSERS plugin/paths/replay/step_tape.cpp tests/sim/replay/decision_file.cpp)
 
 add_fuzz_targets(conf_parsers EDITS 10000 DICTIONARY corosync.dict
     TARGETS corosync_conf conf_edit

@@ -54,11 +54,11 @@ set(single_threaded
     ringd/config/address_conflict_test.cpp config/ring_config_test.cpp
     ringd/config/node_list_test.cpp config/route_config_test.cpp
     ringd/config/running_addresses_test.cpp
-    sensor/running_settings_test.cpp ringd/path/nodes_on_ring_test.cpp
-    config/path_config_test.cpp config/volume_roles_test.cpp
+    sensor/running_settings_test.cpp paths/nodes_on_ring_test.cpp
+    paths/path_config_test.cpp config/volume_roles_test.cpp
     ringd/copy/copy_message_test.cpp ringd/copy/copy_report_test.cpp
-    ringd/episode/episode_finder_test.cpp ringd/episode/episode_list_test.cpp firewall/wish_test.cpp
-    ring/change_log_test.cpp ringd/path/loss_proof_test.cpp ringd/path/path_report_test.cpp
+    paths/episode/episode_finder_test.cpp paths/episode/episode_list_test.cpp firewall/wish_test.cpp
+    ring/change_log_test.cpp paths/loss_proof_test.cpp paths/path_report_test.cpp
     ringd/relay/proof_test.cpp
     ringd/relay/relay_test.cpp ringd/route/route_message_test.cpp ringd/route/route_policy_test.cpp
     ringd/tunnel/packet_sender_test.cpp ringd/tunnel/route_table_test.cpp ringd/tunnel/route_window_test.cpp

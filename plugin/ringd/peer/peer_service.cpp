@@ -14,7 +14,7 @@
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/net/udp_packet.hpp"
-#include "plugin/ringd/choice/path_policy.hpp"
+#include "plugin/paths/policy/path_policy.hpp"
 
 namespace diskhb::ringd {
 

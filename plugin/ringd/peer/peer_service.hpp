@@ -13,9 +13,9 @@
 
 #include "control/ring_status.hpp"
 #include "plugin/net/datagram_inbox.hpp"
+#include "plugin/paths/path_service.hpp"
 #include "plugin/ringd/kernel/reconciler.hpp"
 #include "plugin/ringd/link/ring_traffic.hpp"
-#include "plugin/ringd/path/path_service.hpp"
 #include "plugin/ringd/peer/floating_claims.hpp"
 #include "plugin/ringd/peer/host_watch.hpp"
 #include "plugin/ringd/peer/peer_policy.hpp"

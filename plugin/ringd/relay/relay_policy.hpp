@@ -4,7 +4,7 @@
 
 #include <map>
 
-#include "plugin/ringd/choice/reasons.hpp"
+#include "plugin/paths/policy/reasons.hpp"
 #include "plugin/ringd/relay/relay_message.hpp"
 #include "plugin/sensor/port_policy.hpp"
 #include "plugin/sensor/recorded.hpp"

@@ -3,9 +3,9 @@
 // starts. It also logs the reasons. Not thread-safe.
 #pragma once
 
+#include "plugin/paths/replay/decision_store.hpp"
+#include "plugin/paths/replay/step_tape.hpp"
 #include "plugin/ringd/relay/relay_policy.hpp"
-#include "plugin/ringd/replay/decision_store.hpp"
-#include "plugin/ringd/replay/step_tape.hpp"
 
 namespace diskhb::ringd {
 

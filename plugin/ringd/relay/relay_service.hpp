@@ -7,9 +7,9 @@
 #include <future>
 
 #include "plugin/net/datagram_inbox.hpp"
+#include "plugin/paths/path_service.hpp"
 #include "plugin/ringd/kernel/reconciler.hpp"
 #include "plugin/ringd/link/ring_traffic.hpp"
-#include "plugin/ringd/path/path_service.hpp"
 #include "plugin/ringd/relay/cut_ports.hpp"
 #include "plugin/ringd/relay/lent_port.hpp"
 #include "plugin/ringd/relay/relay_recorder.hpp"

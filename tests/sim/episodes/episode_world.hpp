@@ -4,9 +4,9 @@
 #pragma once
 
 #include "../paths/host_world.hpp"
-#include "plugin/ringd/episode/episode_finder.hpp"
-#include "plugin/ringd/episode/episode_journal.hpp"
-#include "plugin/ringd/episode/episode_list.hpp"
+#include "plugin/paths/episode/episode_finder.hpp"
+#include "plugin/paths/episode/episode_journal.hpp"
+#include "plugin/paths/episode/episode_list.hpp"
 
 namespace diskhb::paths_sim {
 

@@ -6,7 +6,7 @@
 #include <map>
 #include <set>
 
-#include "plugin/ringd/choice/copy_policy.hpp"
+#include "plugin/paths/policy/copy_policy.hpp"
 #include "plugin/sensor/flow_judge.hpp"
 #include "support/sim_random.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "host_world.hpp"
 
-#include "plugin/ringd/sense/cluster_doubt.hpp"
+#include "plugin/paths/cluster_doubt.hpp"
 
 namespace diskhb::paths_sim {
 namespace {

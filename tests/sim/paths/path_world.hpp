@@ -7,7 +7,7 @@
 #include <set>
 #include <vector>
 
-#include "plugin/ringd/choice/path_policy.hpp"
+#include "plugin/paths/policy/path_policy.hpp"
 
 namespace diskhb::paths_sim {
 

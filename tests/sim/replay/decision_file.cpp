@@ -6,7 +6,7 @@
 #include <sstream>
 
 #include "base/printable.hpp"
-#include "plugin/ringd/replay/step_tape.hpp"
+#include "plugin/paths/replay/step_tape.hpp"
 
 namespace diskhb::replay {
 namespace {

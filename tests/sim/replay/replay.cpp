@@ -5,9 +5,9 @@
 #include <fmt/ranges.h>
 
 #include "base/printable.hpp"
+#include "plugin/paths/replay/path_step.hpp"
+#include "plugin/paths/replay/reason_watch.hpp"
 #include "plugin/ringd/relay/relay_recorder.hpp"
-#include "plugin/ringd/replay/path_step.hpp"
-#include "plugin/ringd/replay/reason_watch.hpp"
 
 namespace diskhb::replay {
 namespace {

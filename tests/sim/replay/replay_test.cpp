@@ -6,9 +6,9 @@
 
 #include "../paths/path_world.hpp"
 #include "base/content_of.hpp"
+#include "plugin/paths/replay/path_recorder.hpp"
+#include "plugin/paths/replay/path_step.hpp"
 #include "plugin/ringd/relay/relay_recorder.hpp"
-#include "plugin/ringd/replay/path_recorder.hpp"
-#include "plugin/ringd/replay/path_step.hpp"
 #include "saving_test.hpp"
 #include "support/source_path.hpp"
 

@@ -11,7 +11,7 @@
 #include <sstream>
 #include <thread>
 
-#include "plugin/ringd/replay/decision_store.hpp"
+#include "plugin/paths/replay/decision_store.hpp"
 
 namespace diskhb::replay {
 

@@ -7,8 +7,8 @@
 
 #include <functional>
 
+#include "plugin/paths/policy/silence.hpp"
 #include "plugin/rules/pause_watch.hpp"
-#include "plugin/rules/silence.hpp"
 
 namespace diskhb::rules::standby_policy_tests {
 namespace {

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "plugin/net/udp_packet.hpp"
-#include "plugin/ringd/choice/ring_choice.hpp"
+#include "plugin/paths/policy/ring_choice.hpp"
 
 namespace diskhb::ringd::tunnel_tests {
 namespace {

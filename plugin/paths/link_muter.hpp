@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Drops what knet receives on a network that loses most of its packets, once the ring has closed
+// (doc/design/path-choice.md, "Heavy loss"). The rules expire 0.9 s after the last step, so a
+// diskhbd that hangs or dies blocks nothing. Not thread-safe.
+#pragma once
+
+#include "plugin/firewall/table_keeper.hpp"
+#include "plugin/paths/keys/path_config.hpp"
+#include "plugin/paths/policy/path_policy.hpp"
+#include "plugin/sensor/snapshot.hpp"
+
+namespace diskhb::ringd {
+
+class link_muter {
+  public:
+    void step(const path_decision& decision, const path_config& config,
+              const network_findings& findings, const own_states& own);
+
+  private:
+    std::optional<table_keeper> table_;  // from its first use on
+};
+
+}  // namespace diskhb::ringd

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// For how many nodes the ring replaces the network. Whenever that number falls, the resource agent
+// cleans up the starts that have failed meanwhile.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+
+#include "plugin/paths/policy/path_policy.hpp"
+
+namespace diskhb::ringd {
+
+inline unsigned nodes_on_ring(const path_input& input, const path_decision& decision,
+                              const path_rules& rules) {
+    const auto is_on_ring = [&](const peer_sight& peer) {
+        const path_entry* const entry = decision.view ? decision.view->find(peer.node_id) : nullptr;
+        if (entry == nullptr || !peer.view || !peer.silent_for ||
+            *peer.silent_for >= path_policy::falter) {
+            return false;
+        }
+        // Duplicates keep Pacemaker at work long before knet gives a link up. But a dead node is
+        // silent on the ring too, and if knet keeps the link, only the probes are blocked.
+        const bool is_failing = peer.unanswered_for >= std::chrono::milliseconds(300) &&
+                                peer.unanswered_for > 2 * *peer.silent_for &&
+                                peer.unanswered_for < rules.token;
+        return is_failing || !entry->is_reached;
+    };
+    return static_cast<unsigned>(std::ranges::count_if(input.peers, is_on_ring));
+}
+
+}  // namespace diskhb::ringd

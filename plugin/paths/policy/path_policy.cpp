@@ -1,0 +1,499 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/paths/policy/path_policy.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace diskhb::ringd {
+
+namespace {
+
+using rules::ring_gate;
+
+// What the other node says about us.
+const path_entry* entry_of(const peer_sight& peer, std::uint32_t own_id) noexcept {
+    return peer.view ? peer.view->find(own_id) : nullptr;
+}
+
+// How far the other node has closed its ring to us, for a lack of evidence.
+ring_gate gate_of(const peer_sight& peer, std::uint32_t own_id) noexcept {
+    const path_entry* const back = entry_of(peer, own_id);
+    if (back == nullptr || back->stands_back != stand_back::time_limit) {
+        return ring_gate::open;
+    }
+    const ring_gate gate = split_report_of(&*peer.view).gate;
+    // It may have closed to a third node, and only suspended to us.
+    return gate == ring_gate::closed && back->ring != ring_offer::no ? ring_gate::suspended : gate;
+}
+
+unsigned steps_in(std::chrono::nanoseconds time) noexcept {
+    return static_cast<unsigned>(time / path_policy::step_interval);
+}
+
+// The few answers on a lossy link that knet has given up do not bring it back.
+unsigned answering_links(const peer_sight& peer) noexcept {
+    return peer.answering & (peer.up | ~peer.lossy);
+}
+
+duplicate_reason judge_duplicates(const peer_sight& peer, bool have_receipts,
+                                  stand_back stands_back) noexcept {
+    if (stands_back != stand_back::no) {
+        return duplicate_reason::stands_back;
+    }
+    if (have_receipts && peer.is_beating()) {
+        return duplicate_reason::allowed;
+    }
+    return have_receipts ? duplicate_reason::not_heard : duplicate_reason::no_receipts;
+}
+
+}  // namespace
+
+bool peer_sight::is_beating() const noexcept {
+    return silent_for && *silent_for < path_policy::falter;
+}
+
+bool peer_sight::is_running() const noexcept {
+    return is_beating() ||
+           (silent_for && *silent_for < path_policy::stumble && unanswered_for > 2 * *silent_for);
+}
+
+void path_policy::resume(const closing_policy::memory& former, const blame& blamed, time now) {
+    closing_.resume(former, now);
+    blame_.resume(blamed);
+    had_network_ = former.had_network;
+    decision_.blamed.is_cut_off = blamed.is_cut_off;
+    decision_.blamed.gives_up = blamed.gives_up;
+}
+
+const path_decision& path_policy::step(const path_rules& rules, const path_input& input, time now) {
+    const moment at{rules, input, now, now - last_step_.value_or(now),
+                    needs_evidence(rules, input.manager, decision_.blamed)};
+    last_step_ = now;
+    decision_.needs_evidence = at.needs_evidence;
+    const auto is_removed = [&](const auto& each) {
+        return std::ranges::count(input.peers, each.first, &peer_sight::node_id) == 0;
+    };
+    std::erase_if(states_, is_removed);
+    std::erase_if(decision_.peers, is_removed);
+
+    path_view view{input.votes.has_device_vote, {}, input.has_tap, input.network.port};
+    std::map<std::uint32_t, const path_view*> views{{rules.node_id, &view}};
+    for (const peer_sight& peer : input.peers) {
+        peer_state& state = states_.try_emplace(peer.node_id, now).first->second;
+        follow_ring(at, peer, state);
+        follow_loss(at, peer, state);
+        view.entries.push_back({.node_id = peer.node_id,
+                                .has_network = state.has_network,
+                                .is_reached = is_reached(at, peer)});
+        if (state.is_present) {
+            views.emplace(peer.node_id, peer.view ? &*peer.view : nullptr);
+        }
+    }
+    const cluster_map map(rules.node_id, views);
+    follow_closing(at, map, view);
+    for (std::size_t index = 0; index < input.peers.size(); ++index) {
+        view.entries[index].ring = offer_to(at, input.peers[index]);
+    }
+    const auto excluded = map.excluded();
+    for (std::size_t index = 0; index < input.peers.size(); ++index) {
+        const peer_sight& peer = input.peers[index];
+        const auto gap = excluded.find(peer.node_id);
+        choose_gate(at, peer);
+        choose_ring(at, peer, gap == excluded.end() ? nullptr : &gap->second, view.entries[index]);
+        choose_network(at, peer, view.entries[index]);
+    }
+    had_network_ = had_network_ || std::ranges::any_of(view.entries, &path_entry::is_reached);
+    view.is_newcomer = !had_network_;
+    follow_blame(at, view);
+    decision_.view = input.has_corosync ? std::optional(std::move(view)) : std::nullopt;
+    return decision_;
+}
+
+void path_policy::follow_ring(const moment& at, const peer_sight& peer, peer_state& state) {
+    const time token = at.rules.token;
+    state.is_present = peer.silent_for && *peer.silent_for < patience(token);
+    state.has_network = peer.up != 0;
+    if (!peer.silent_for || *peer.silent_for >= stumble) {
+        state.steady_since = at.now;
+    }
+    follow_stalls(at, peer, state);
+    if (at.now - state.steady_since >= forget_after) {
+        state.steady_needed = {};
+    }
+}
+
+void path_policy::follow_stalls(const moment& at, const peer_sight& peer, peer_state& state) const {
+    const time token = at.rules.token;
+    const time silent = peer.silent_for.value_or(time{0});
+    const bool has_no_network = at.needs_ring(state);
+    if (peer.is_beating()) {
+        state.without_view = peer.view ? time{0} : state.without_view + at.passed;
+    }
+    const bool was_needed = has_no_network && state.without_view == time{0};
+    if (silent < falter) {
+        const time added = std::exchange(state.to_add, {});
+        state.earlier = std::max(time{0}, state.earlier + added - at.passed / forgiven_part);
+        state.is_stalled = false;
+    } else if (was_needed && silent + (is_ring_needed_ ? time{0} : state.earlier) >= token) {
+        if (!std::exchange(state.is_stalled, true)) {
+            state.steady_needed = std::max(steady_tokens * token,
+                                           std::min<time>(4 * state.steady_needed, steady_most));
+        }
+        state.stall = silent + state.earlier;
+        state.stalled_incarnation = peer.incarnation;
+        state.to_add = -state.earlier;
+        state.steady_since = at.now;
+        state.is_distrusted = true;
+    } else if (was_needed && !is_ring_needed_ && !state.is_stalled) {
+        state.to_add = silent - falter;
+    }
+
+    // A node without a view has no Corosync, and begins anew. But a diskhbd that has only been
+    // restarted has none for a moment either, nor has a node whose sealed volume has just stalled.
+    const bool has_rebooted =
+        state.stall >= dead_after(token) && peer.incarnation != state.stalled_incarnation;
+    const bool is_new = !peer.view && (state.without_view >= stumble || has_rebooted);
+    if (!has_no_network || is_new || at.now - state.steady_since >= state.steady_needed) {
+        state.is_distrusted = false;
+    }
+}
+
+// Muting a link can take a healthy node out, so the probes alone are not enough for that.
+void path_policy::follow_loss(const moment& at, const peer_sight& peer, peer_state& state) const {
+    state.heavy_loss = (state.heavy_loss | peer.lossy) & ~peer.clean;
+    const path_entry* const back = entry_of(peer, at.rules.node_id);
+    const blame& blamed = decision_.blamed;
+    const bool do_witnesses_agree =
+        blamed.node_id == at.rules.node_id && blamed.cause != shortfall::none;
+    const unsigned proven = peer.faulty | (back != nullptr ? back->faulty : 0U) |
+                            (state.was_up & ~peer.up) | (do_witnesses_agree ? ~0U : 0U);
+    if (peer.fluent != 0) {
+        state.fluent_at = at.now;
+    }
+    const bool only_flaps = at.now - state.fluent_at < flap_most;
+    state.proven_loss =
+        static_cast<link_set>((state.proven_loss | (only_flaps ? 0U : proven)) & state.heavy_loss);
+    state.was_up = (state.was_up | peer.up) & state.heavy_loss;
+}
+
+bool path_policy::is_reached(const moment& at, const peer_sight& peer) {
+    peer_state& state = states_.at(peer.node_id);
+    const unsigned working = peer.up | answering_links(peer);
+    // A service moves only for a loss that could have made Corosync alone give the node up.
+    const unsigned lossy = decision_.peers[peer.node_id].avoided & peer.lossy;
+    if ((working & ~lossy) != 0 || peer.unanswered_for > at.rules.token) {
+        state.lossy_for = {};
+    } else if (lossy != 0) {
+        state.lossy_for += at.passed;
+    }
+    const reach_reason reason = judge_reach(at, peer, state);
+    decision_.peers[peer.node_id].reasons.reach = reason;
+    if (reaches(reason)) {
+        state.reached_at = at.now;
+    }
+    return reaches(reason);
+}
+
+reach_reason path_policy::judge_reach(const moment& at, const peer_sight& peer,
+                                      const peer_state& state) {
+    // knet takes seconds to notice a lost carrier. Answers are fresh, and may come by another port.
+    const bool has_carrier = at.input.network.port != port_state::no_carrier;
+    const reach_reason lost = has_carrier ? reach_reason::silent : reach_reason::no_carrier;
+    if (at.needs_evidence) {
+        // A close can be undone, so it need not wait for knet. But if knet keeps the link for
+        // longer than it keeps a new one that has failed, only the probes are blocked.
+        const bool trusts_knet = has_carrier && (peer.unanswered_for < falter ||
+                                                 peer.unanswered_for > 5 * at.rules.token);
+        const unsigned working = peer.answering | (trusts_knet ? peer.up : 0U);
+        if (working == 0) {
+            return lost;
+        }
+        if ((working & ~state.heavy_loss) == 0) {
+            return reach_reason::heavy_loss;
+        }
+        return (peer.answering & ~state.heavy_loss) != 0 ? reach_reason::answers
+                                                         : reach_reason::link_is_up;
+    }
+    const unsigned answering = answering_links(peer);
+    const unsigned working = peer.up | answering;
+    if (!(has_carrier ? working != 0 : answering != 0)) {
+        return lost;
+    }
+    if (state.lossy_for >= at.rules.token + at.rules.consensus) {
+        return reach_reason::heavy_loss;
+    }
+    return answering != 0 ? reach_reason::answers : reach_reason::link_is_up;
+}
+
+void path_policy::weigh_partitions(const moment& at, const path_view& view, closing_input& input) {
+    view_map running{{at.rules.node_id, &view}};
+    view_map joined = running;  // the ring joins them now, or would if this node opened it
+    for (const peer_sight& peer : at.input.peers) {
+        // Without a view, only knet's link over the ring shows that it has a Corosync.
+        if (!at.input.has_corosync || !peer.is_running() || !(peer.view || peer.is_ring_sound)) {
+            continue;
+        }
+        const path_view* const theirs = peer.view ? &*peer.view : nullptr;
+        running.emplace(peer.node_id, theirs);
+        const ring_gate to_it = closing_.gate_to(peer.node_id);
+        const bool is_waiting =
+            split_report_of(theirs).gate == ring_gate::arriving && to_it != ring_gate::arriving;
+        if (!is_waiting && to_it != ring_gate::closed) {
+            joined.emplace(peer.node_id, theirs);
+        }
+    }
+    const cluster_map partitions(at.rules.node_id, running, &path_entry::is_reached);
+    for (const peer_sight& peer : at.input.peers) {
+        if (joined.contains(peer.node_id) &&
+            !std::ranges::binary_search(partitions.own_side(), peer.node_id)) {
+            input.apart.insert(peer.node_id);
+            if (gate_of(peer, at.rules.node_id) == ring_gate::closed) {
+                input.closed_by.insert(peer.node_id);
+            }
+        }
+    }
+    const bool counts_subnets = needs_all_subnets(at.rules, at.input.manager);
+    if (!input.apart.empty()) {
+        input.evidence =
+            weigh_split(at.rules, joined, at.input.votes, decision_.blamed, counts_subnets);
+    }
+    evidence_ = weigh_split(at.rules, running, at.input.votes, decision_.blamed, counts_subnets);
+}
+
+void path_policy::follow_closing(const moment& at, const cluster_map& map, path_view& view) {
+    const rules::own_network& own = at.input.network;
+    view.report = own.report;
+    if (view.report) {
+        const bool has_guests = at.input.manager == rules::manager_state::proxmox;
+        view.report->split = {has_guests ? own.of_guests : own.of_services, closing_.gate(),
+                              own.has_uncarried_subnet};
+    }
+    closing_input input{.quorum = {map, decision_.blamed, at.input.votes, own.has_lost_qnetd},
+                        .manager = at.input.manager,
+                        .has_corosync = at.input.has_corosync,
+                        .is_drill = at.input.is_drill};
+    for (const peer_sight& peer : at.input.peers) {
+        input.has_network |= states_.at(peer.node_id).has_network;
+        input.hears_others |= states_.at(peer.node_id).is_present;
+        if (view.find(peer.node_id)->is_reached) {
+            input.reached.insert(peer.node_id);
+        }
+    }
+    weigh_partitions(at, view, input);
+    decision_.split = input.evidence.verdict;
+    decision_.reasons = closing_.step(at.rules, input, at.now, at.passed);
+    if (view.report && view.report->split) {
+        // The others must not take over a close that ends when they need this node.
+        const bool is_soft = closing_.gate() == ring_gate::closed && !closing_.is_lasting();
+        view.report->split->gate = is_soft ? ring_gate::open : closing_.gate();
+        view.report->split->closes_at_deadline = closing_.closes_at_deadline();
+    }
+    is_ring_needed_ = std::ranges::none_of(map.sides(), [&](const network_side& side) {
+        return is_quorate(side, at.rules, input.quorum);
+    });
+}
+
+void path_policy::follow_blame(const moment& at, path_view& view) {
+    // Corosync takes its own time to lose a node that leaves, or does not have it yet.
+    const bool would_leave =
+        at.input.manager == rules::manager_state::proxmox || closing_.gate() == ring_gate::arriving;
+    const time wait =
+        would_leave && at.rules.moves_services() ? at.rules.token : at.rules.cut_off_wait();
+    blame_input input{.views = {{at.rules.node_id, &view}},
+                      .wait = steps_in(wait),
+                      .is_affected = at.input.network.is_affected(at.rules.services),
+                      .is_drill = at.input.is_drill,
+                      // Proxmox VE may start a guest here at any time.
+                      .is_relayed = at.input.network.is_relayed &&
+                                    at.input.manager != rules::manager_state::proxmox};
+    for (const peer_sight& peer : at.input.peers) {
+        // A view from before a fault would look better than ours.
+        if (!at.input.has_corosync || !peer.view || peer.silent_for >= stumble) {
+            continue;
+        }
+        input.views.emplace(peer.node_id, &*peer.view);
+        // After a longer silence, it is the better side that is new, as when a switch returns.
+        // But knet may have hidden the loss until now: it is slow to give up a link that is new.
+        const bool was_hidden = at.now - states_.at(peer.node_id).reached_at < falter;
+        const time silent_most = (was_hidden ? 3 : 1) * at.rules.token;
+        const time silent = peer.unanswered_for <= silent_most ? peer.unanswered_for : time{0};
+        const time lossy =
+            (peer.up & peer.answering) != 0 ? states_.at(peer.node_id).lossy_for : time{0};
+        input.lost_for[peer.node_id] = steps_in(std::max(silent, lossy));
+    }
+    view.gives_up = decision_.blamed.gives_up;
+    view.has_lost_other_network = at.input.network.has_lost_other_network;
+    decision_.blamed = blame_.step(at.rules, input);
+    view.gives_up = decision_.blamed.gives_up;
+    if (const auto& ends = decision_.blamed.returns_in_s;
+        view.report && ends.contains(at.rules.node_id)) {
+        view.report->returns_in_s = ends.at(at.rules.node_id);
+    }
+    follow_takeover(at, input.views, view);
+}
+
+void path_policy::follow_takeover(const moment& at, const view_map& fresh, path_view& view) {
+    bool does_another_give_up = false;
+    bool do_all_close = true;
+    for (const auto& [node_id, theirs] : fresh) {
+        if (node_id != at.rules.node_id && theirs->gives_up) {
+            does_another_give_up = true;
+            do_all_close &= split_report_of(theirs).closes_at_deadline;
+        }
+    }
+    decision_.do_others_close = does_another_give_up && do_all_close;
+    decision_.takeover = judge_takeover(at, does_another_give_up);
+    view.takes_over = takes_over(decision_.takeover);
+}
+
+takeover_reason path_policy::judge_takeover(const moment& at, bool does_another_give_up) const {
+    // During a ballot, quorum may be missing for a moment.
+    if (!at.input.votes.is_quorate && at.input.votes.of_device == 0) {
+        return takeover_reason::no_quorum;
+    }
+    const bool closes = at.needs_evidence || closing_.is_lasting() ||
+                        evidence_.verdict == split_verdict::uncarried_subnet;
+    if (closes && evidence_.rank != tie_rank::no_tie) {
+        if (evidence_.rank != tie_rank::better) {
+            return takeover_reason::not_better;
+        }
+        return closing_.gate() == ring_gate::arriving ? takeover_reason::arriving
+                                                      : takeover_reason::better_half;
+    }
+    if (!decision_.blamed.is_better) {
+        return takeover_reason::not_better;
+    }
+    if (at.rules.on_ring_most) {
+        return takeover_reason::other_has_time_limit;
+    }
+    if (!has_manager(at.input.manager)) {
+        return takeover_reason::no_manager;
+    }
+    return does_another_give_up ? takeover_reason::other_gives_up
+                                : takeover_reason::nobody_gives_up;
+}
+
+ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer) {
+    peer_state& state = states_.at(peer.node_id);
+    if (is_ring_needed_ && peer.is_beating()) {
+        state.is_distrusted = false;
+    }
+    const offer_reason reason = judge_offer(at, peer);
+    decision_.peers[peer.node_id].reasons.offer = reason;
+    if (reason == offer_reason::not_heard_yet) {
+        return ring_offer::unknown;
+    }
+    return reason == offer_reason::offered ? ring_offer::yes : ring_offer::no;
+}
+
+offer_reason path_policy::judge_offer(const moment& at, const peer_sight& peer) const {
+    const peer_state& state = states_.at(peer.node_id);
+    if (closing_.gate_to(peer.node_id) == ring_gate::closed) {
+        return offer_reason::closed;
+    }
+    if (!peer.silent_for && at.now - state.known_at < patience(at.rules.token)) {
+        return offer_reason::not_heard_yet;
+    }
+    if (!state.is_present) {
+        return offer_reason::absent;
+    }
+    return state.is_distrusted ? offer_reason::unsteady : offer_reason::offered;
+}
+
+void path_policy::choose_gate(const moment& at, const peer_sight& peer) {
+    const peer_state& state = states_.at(peer.node_id);
+    peer_choice& choice = decision_.peers[peer.node_id];
+    ring_gate own = closing_.gate_to(peer.node_id);
+    if (own < ring_gate::suspended) {
+        // knet could join the cluster before this daemon notices that Corosync has started.
+        const bool waits = own == ring_gate::arriving || !at.input.has_corosync;
+        own = waits && at.rules.may_leave() ? ring_gate::arriving : ring_gate::open;
+    }
+    const ring_gate theirs = state.is_present ? gate_of(peer, at.rules.node_id) : ring_gate::open;
+    choice.gate = std::max(own, theirs);
+    choice.cause = own > ring_gate::arriving && own >= theirs
+                       ? closing_.cause()
+                       : closing_cause{theirs == ring_gate::open ? closing_reason::none
+                                                                 : closing_reason::by_other,
+                                       peer.node_id};
+    choice.opens_in = closing_.opens_in(peer.node_id);
+    const bool keeps_out = own == ring_gate::arriving && at.needs_evidence && at.input.has_corosync;
+    choice.is_shut = keeps_out || theirs != ring_gate::open || own == ring_gate::suspended ||
+                     (own == ring_gate::closed && closing_.is_lasting());
+    choice.reasons.mute = judge_mute(at, peer, choice.is_shut);
+    choice.muted = choice.reasons.mute == mute_reason::yields ? state.proven_loss : link_set{0};
+}
+
+// With its quicker pings, knet would keep a lossy link that it loses without diskhb.
+mute_reason path_policy::judge_mute(const moment& at, const peer_sight& peer, bool is_shut) const {
+    if (!is_shut) {
+        return mute_reason::ring_not_shut;
+    }
+    if (!at.needs_evidence) {
+        return mute_reason::no_evidence_needed;
+    }
+    const bool yields = evidence_.could_others_go_on && evidence_.rank != tie_rank::better;
+    if (yields && peer.is_beating()) {
+        return mute_reason::yields;
+    }
+    return yields ? mute_reason::not_heard : mute_reason::does_not_yield;
+}
+
+void path_policy::choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,
+                              path_entry& entry) {
+    peer_state& state = states_.at(peer.node_id);
+    peer_choice& choice = decision_.peers[peer.node_id];
+    if (state.is_excluded != (gap != nullptr)) {
+        state.is_excluded = gap != nullptr;
+        state.excluded_changed_at = at.now;
+    }
+    const bool do_views_agree = at.now - state.excluded_changed_at >= views_agree;
+    const bool is_needed = at.needs_ring(state);
+    // A diskhbd that has just started has no view for a moment.
+    const bool has_news = state.is_present && (peer.view || do_views_agree);
+    const ring_gate gate = closing_.gate_to(peer.node_id);
+    if (gate > ring_gate::arriving && (is_needed || choice.is_shut)) {
+        state.own = stand_back::time_limit;
+    } else if (is_needed && state.is_distrusted) {
+        state.own = stand_back::unsteady;
+    } else if (is_needed && gap != nullptr && (do_views_agree || state.own != stand_back::no)) {
+        state.own = stand_back::partial;
+        choice.gap = *gap;
+    } else if (!is_needed || has_news) {
+        state.own = stand_back::no;
+    }
+    entry.stands_back = state.own;
+
+    // The other node knows better why it offers no ring.
+    const path_entry* const back = state.is_present ? entry_of(peer, at.rules.node_id) : nullptr;
+    const bool concerns_us = !state.has_network || choice.is_shut;
+    const stand_back theirs = back != nullptr && concerns_us ? back->stands_back : stand_back::no;
+    choice.is_theirs = theirs > state.own;
+    choice.stands_back = std::max(theirs, state.own);
+    choice.stall = state.stall;
+    choice.steady_needed = state.steady_needed;
+    const bool seems_dead = peer.silent_for >= dead_after(at.rules.token);
+    if (choice.stands_back == stand_back::no || seems_dead) {
+        state.seen_apart = {};
+    } else if (peer.is_beating()) {
+        state.seen_apart += choice.stands_back == stand_back::unsteady ? at.passed : arrival;
+    }
+    state.seen_apart = std::min<time>(state.seen_apart, arrival);
+    choice.is_in_effect = state.seen_apart == arrival;
+}
+
+void path_policy::choose_network(const moment& at, const peer_sight& peer, path_entry& entry) {
+    peer_choice& choice = decision_.peers[peer.node_id];
+    entry.faulty = peer.faulty;
+    entry.loss_percent = peer.loss_percent;
+    const path_entry* const back = entry_of(peer, at.rules.node_id);
+    // All packets to a node that sends no receipts would be copied for ever.
+    const bool have_receipts = at.input.has_tap && back != nullptr && peer.view->acknowledges;
+    choice.reasons.duplicates = judge_duplicates(peer, have_receipts, choice.stands_back);
+    choice.may_copy = choice.reasons.duplicates == duplicate_reason::allowed;
+    const bool is_carried = choice.may_copy && peer.is_ring_sound;
+    choice.avoided = is_carried ? static_cast<link_set>(entry.faulty | back->faulty) : link_set{0};
+    choice.their_loss_percent = is_carried ? back->loss_percent : std::uint8_t{0};
+}
+
+}  // namespace diskhb::ringd

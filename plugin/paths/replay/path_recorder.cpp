@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/paths/replay/path_recorder.hpp"
+
+#include <spdlog/logger.h>
+
+#include "plugin/paths/replay/path_step.hpp"
+
+namespace diskhb::ringd {
+
+const path_decision& path_recorder::step(path_policy& policy, const path_rules& rules,
+                                         const path_input& input, path_policy::time now) {
+    tape_.begin_step(policy, now);
+    const path_decision& decision = policy.step(rules, input, now);
+    tape_.end_step(rules, input, now, decision);
+    if (log_.should_log(spdlog::level::debug)) {
+        for (const std::string& line : reasons_.take(rules, input, decision)) {
+            log_.debug("paths: {}", line);
+        }
+    } else {
+        reasons_ = {};
+    }
+    follow(rules.node_id, decision, now);
+    store_.step(now);
+    return decision;
+}
+
+void path_recorder::follow(std::uint32_t own_id, const path_decision& decision,
+                           path_policy::time now) {
+    std::set<std::uint32_t> closed;
+    for (const auto& [node_id, choice] : decision.peers) {
+        if (choice.gate == rules::ring_gate::closed) {
+            closed.insert(node_id);
+        }
+    }
+    const bool closes = !std::ranges::includes(closed_, closed);
+    closed_ = std::move(closed);
+    const bool had_given_up = std::exchange(gives_up_, decision.blamed.gives_up);
+    // What holds in the first step was decided by an earlier diskhbd.
+    if (!std::exchange(has_stepped_, true)) {
+        return;
+    }
+    const auto save = [&](decision_kind kind, const char* what) {
+        store_.save(kind, now, [&](const std::string& title) {
+            return tape_.file<path_policy, path_step>(
+                fmt::format("{}: node {} {}", title, own_id, what));
+        });
+    };
+    if (closes) {
+        save(decision_kind::close, "has a closed ring");
+    }
+    if (gives_up_ && !had_given_up) {
+        save(decision_kind::services, "gives up its services");
+    }
+}
+
+}  // namespace diskhb::ringd

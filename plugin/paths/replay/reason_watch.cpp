@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/paths/replay/reason_watch.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <boost/describe/enum_to_string.hpp>
+
+#include "plugin/paths/replay/path_step.hpp"
+
+namespace diskhb::ringd {
+namespace {
+
+template <class Enum>
+const char* word(Enum value) {
+    return boost::describe::enum_to_string(value, "?");
+}
+
+std::string links_text(link_set links) {
+    std::vector<unsigned> numbers;
+    for (unsigned link = 0; link < rules::network_key::links_most; ++link) {
+        if (((links >> link) & 1) != 0) {
+            numbers.push_back(link);
+        }
+    }
+    return numbers.empty() ? "none" : fmt::format("{}", fmt::join(numbers, "+"));
+}
+
+std::string ms_text(std::chrono::nanoseconds time) {
+    return fmt::format("{} ms", std::chrono::floor<std::chrono::milliseconds>(time).count());
+}
+
+std::string networks_text(const std::optional<rules::network_report>& report) {
+    if (!report) {
+        return "not known";
+    }
+    std::vector<const char*> states;
+    for (const rules::network_view& each : report->networks) {
+        states.push_back(word(each.state));
+    }
+    return fmt::format("[{}]", fmt::join(states, " "));
+}
+
+std::string own_inputs(const path_rules& settings, const path_input& input) {
+    const rules::own_network& own = input.network;
+    return fmt::format(
+        "services={} manager={} corosync={} quorate={} networks={} clients={} relayed={}",
+        settings.services == service_rule::unset ? "unset" : name_of(settings.services),
+        word(input.manager), input.has_corosync, input.votes.is_quorate, networks_text(own.report),
+        word(input.manager == rules::manager_state::proxmox ? own.of_guests : own.of_services),
+        own.is_relayed);
+}
+
+std::string peer_inputs(const peer_sight& peer) {
+    std::string text =
+        fmt::format("last beat {}, probes unanswered for {}, links up={} answering={} lossy={}",
+                    peer.silent_for ? ms_text(*peer.silent_for) + " ago" : "never",
+                    ms_text(peer.unanswered_for), links_text(peer.up), links_text(peer.answering),
+                    links_text(peer.lossy));
+    return peer.view ? text + ", its networks=" + networks_text(peer.view->report)
+                     : text + ", no view";
+}
+
+std::string gate_words(const path_decision& decision) {
+    const gate_reasons& why = decision.reasons;
+    return fmt::format("split={} evidence={} arrival={} limit={} repair={}", word(decision.split),
+                       word(why.evidence), word(why.arrival), word(why.limit), word(why.repair));
+}
+
+std::string service_words(const path_decision& decision) {
+    const blame& blamed = decision.blamed;
+    std::string text = fmt::format("{}={} takeover={}", blamed.gives_up ? "given_up" : "kept",
+                                   word(blamed.reason), word(decision.takeover));
+    if (blamed.node_id != 0) {
+        text += fmt::format(" worse_node={} shortfall={}", blamed.node_id, word(blamed.cause));
+    }
+    return text;
+}
+
+std::string peer_words(const peer_sight& peer, const peer_choice& choice) {
+    const peer_reasons& why = choice.reasons;
+    return fmt::format(
+        "gate={} cause={} stands_back={} reach={} offer={} mute={} duplicates={} its_clients={}",
+        word(choice.gate), word(choice.cause.reason), word(choice.stands_back), word(why.reach),
+        word(why.offer), word(why.mute), word(why.duplicates),
+        word(split_report_of(peer.view ? &*peer.view : nullptr).reach));
+}
+
+}  // namespace
+
+std::vector<std::string> reason_watch::take(const path_rules& rules, const path_input& input,
+                                            const path_decision& decision) {
+    std::vector<std::string> lines;
+    const auto tell = [&](const std::string& subject, const std::string& words,
+                          const auto& inputs) {
+        if (std::exchange(told_[subject], words) != words) {
+            lines.push_back(fmt::format("{}: {}; {}", subject, words, inputs()));
+        }
+    };
+    for (const peer_sight& peer : input.peers) {
+        tell(fmt::format("node {}", peer.node_id),
+             peer_words(peer, decision.peers.at(peer.node_id)), [&] { return peer_inputs(peer); });
+    }
+    const auto own = [&] { return own_inputs(rules, input); };
+    tell("closing", gate_words(decision), own);
+    tell("services", service_words(decision), own);
+    return lines;
+}
+
+}  // namespace diskhb::ringd

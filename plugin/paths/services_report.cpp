@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/paths/services_report.hpp"
+
+#include <fmt/core.h>
+
+namespace diskhb::ringd {
+
+// Witnesses that are silent for all nodes may themselves be down.
+std::vector<std::string> lost_client_networks(const std::vector<network_facts>& networks) {
+    net::client_sign best = net::client_sign::possible;
+    for (const network_facts& each : networks) {
+        best = std::max(best, each.clients);
+    }
+    std::vector<std::string> lines;
+    for (const network_facts& each : networks) {
+        const bool is_in_use = each.view.key.id != 0 || each.view.clients != net::client_sign::none;
+        const bool is_sure =
+            each.works_elsewhere || (!each.has_carrier && best == net::client_sign::certain);
+        const bool has_failed =
+            is_in_use && is_lost(each.view.state) && is_sure && !is_proven(each.relay);
+        if (!each.cluster_link && each.clients == best && has_failed) {
+            lines.push_back(fmt::format(
+                "clients cannot reach it on {}, which {}; repair that network", each.link.name,
+                each.has_carrier ? "gets no answers" : "has no carrier"));
+        }
+    }
+    return lines;
+}
+
+control::services_status services_report(const path_config& config, const path_decision& decision,
+                                         rules::manager_state manager, const host_states& own) {
+    using enum rules::manager_state;
+    const path_rules& settings = config.rules;
+    const blame& blamed = decision.blamed;
+    control::services_status status{
+        .rule = name_of(config.host_services.value_or(settings.services)),
+        .reason = own.use.reason,
+        .would_move = settings.moves_services() && own.summary.is_affected(settings.services),
+        .gives_up = blamed.gives_up,
+        .has_standby_process = manager == pacemaker_busy || manager == pacemaker_settled ||
+                               manager == pacemaker_unfenced,
+        .has_ha_guests = manager == proxmox,
+        .has_time_limit = settings.on_ring_most.has_value(),
+        .closes = decision.needs_evidence,
+        .no_evidence = decision.needs_evidence ? own.no_evidence : ""};
+    if (own.use.users != net::port_users::unknown) {
+        status.has_clients = own.use.users == net::port_users::clients;
+    }
+    if (own.summary.has_lost_other_network) {
+        status.reason += ", which has failed";
+    }
+    if (blamed.returns_in_s.contains(settings.node_id)) {
+        status.returns_in_s = blamed.returns_in_s.at(settings.node_id);
+    }
+    return status;
+}
+
+}  // namespace diskhb::ringd
