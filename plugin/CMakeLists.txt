@@ -24,7 +24,7 @@ target_sources(diskhb_cli PRIVATE
     cli/quorum/quorum_status_text.cpp cli/quorum/volume_change.cpp cli/report/local_report.cpp
     cli/report/report_archive.cpp cli/report/saved_decisions.cpp cli/report/secret_filter.cpp
     cli/ring/copy_attributes.cpp cli/ring/metrics.cpp
-    cli/ring/peer_text.cpp cli/ring/route_text.cpp cli/ring/top.cpp volume/commands/capture_file.cpp
+    traffic/commands/peer_text.cpp traffic/commands/route_text.cpp cli/ring/top.cpp volume/commands/capture_file.cpp
     volume/commands/measure_page.cpp volume/commands/pcapng.cpp volume/commands/slot_capture.cpp)
 
 add_executable(diskhb_command cli/main.cpp cli/verbs.cpp
@@ -47,12 +47,12 @@ target_link_libraries(diskhb_ringd_choice PUBLIC diskhb_internal diskhb_net)
 
 add_library(diskhb_ringd_replay STATIC
     paths/replay/decision_store.cpp paths/replay/path_recorder.cpp paths/replay/reason_watch.cpp paths/replay/step_tape.cpp
-    ringd/relay/relay_policy.cpp ringd/relay/relay_recorder.cpp)
+    traffic/relay/relay_policy.cpp traffic/relay/relay_recorder.cpp)
 target_link_libraries(diskhb_ringd_replay PUBLIC diskhb_common)
 
 add_library(diskhb_ringd_tunnel STATIC
-    ringd/tunnel/route_table.cpp ringd/tunnel/route_tunnel.cpp ring/tun_device.cpp ring/tun_reader.cpp
-    ringd/tunnel/packet_sender.cpp ringd/tunnel/peer_table.cpp ring/tunnel.cpp)
+    traffic/route_table.cpp traffic/route_tunnel.cpp ring/tun_device.cpp ring/tun_reader.cpp
+    traffic/packet_sender.cpp traffic/peer_table.cpp ring/tunnel.cpp)
 target_link_libraries(diskhb_ringd_tunnel PUBLIC diskhb_common)
 
 add_library(diskhb_ringd STATIC
@@ -62,20 +62,20 @@ add_library(diskhb_ringd STATIC
     paths/episode/episode_finder.cpp paths/episode/episode_journal.cpp paths/episode/episode_list.cpp paths/episode/episode_service.cpp
     paths/episode/nic_signs.cpp paths/episode/node_signs.cpp paths/episode/pair_signs.cpp paths/episode/ring_sights.cpp paths/episode/scene.cpp
     paths/episode/sign.cpp
-    firewall/detour_table.cpp firewall/netfilter_socket.cpp ringd/kernel/reconciler.cpp firewall/table_keeper.cpp
+    firewall/detour_table.cpp firewall/netfilter_socket.cpp traffic/reconciler.cpp firewall/table_keeper.cpp
     firewall/chain_reader.cpp firewall/evaded_filters.cpp firewall/wish.cpp
-    ring/change_log.cpp ringd/link/last_resort.cpp ring/ring_interface.cpp ringd/link/ring_traffic.cpp ring/running_ring.cpp
-    ringd/route/route_message.cpp ringd/route/route_service.cpp
+    ring/change_log.cpp ringd/link/last_resort.cpp ring/ring_interface.cpp traffic/ring_traffic.cpp ring/running_ring.cpp
+    traffic/routes/route_message.cpp traffic/routes/route_service.cpp
     paths/tap/packet_log.cpp paths/tap/packet_tap.cpp paths/tap/tap_table.cpp paths/tap/tapped_flow.cpp
     sensor/link_monitor.cpp sensor/network_watch.cpp sensor/peer_probe.cpp sensor/probe_socket.cpp sensor/roll_call.cpp
     sensor/forwarding_watch.cpp sensor/host_reader.cpp sensor/reading_plan.cpp sensor/sensor.cpp sensor/snapshot.cpp
     paths/flow_watch.cpp paths/link_muter.cpp paths/manager_watch.cpp paths/path_report.cpp paths/path_service.cpp
     paths/loss_proof.cpp paths/loss_report.cpp paths/services_report.cpp
-    ringd/peer/floating_claims.cpp ringd/peer/host_policy.cpp ringd/peer/host_watch.cpp
-    ringd/peer/own_subnets.cpp ringd/peer/shared_subnets.cpp ringd/peer/subnet_list.cpp ringd/peer/subnet_survey.cpp ringd/peer/subnet_watch.cpp
-    ringd/peer/peer_policy.cpp ringd/peer/peer_routes.cpp ringd/peer/peer_service.cpp
-    ringd/relay/address_claims.cpp ringd/relay/cut_ports.cpp ringd/relay/lent_port.cpp
-    ringd/relay/next_hops.cpp ringd/relay/relay_report.cpp ringd/relay/port_inlet.cpp ringd/relay/relay_message.cpp ringd/relay/relay_service.cpp
+    traffic/peers/floating_claims.cpp traffic/peers/host_policy.cpp traffic/peers/host_watch.cpp
+    traffic/peers/own_subnets.cpp traffic/peers/shared_subnets.cpp traffic/peers/subnet_list.cpp traffic/peers/subnet_survey.cpp traffic/peers/subnet_watch.cpp
+    traffic/peers/peer_policy.cpp traffic/peers/peer_routes.cpp traffic/peers/peer_service.cpp
+    traffic/relay/address_claims.cpp traffic/relay/cut_ports.cpp traffic/relay/lent_port.cpp
+    traffic/relay/next_hops.cpp traffic/relay/relay_report.cpp traffic/relay/port_inlet.cpp traffic/relay/relay_message.cpp traffic/relay/relay_service.cpp
     ringd/control_protocol.cpp ringd/daemon.cpp)
 target_link_libraries(diskhb_ringd PUBLIC diskhb_ringd_replay diskhb_ringd_tunnel)
 
@@ -137,8 +137,8 @@ target_sources(diskhb_common PRIVATE
     corosync/cfg.cpp corosync/cmap.cpp corosync/connection.cpp corosync/cpg.cpp corosync/cs_error.cpp corosync/link_states.cpp corosync/node_paths.cpp corosync/quorum.cpp
     corosync/votequorum.cpp corosync/maintenance_group.cpp corosync/held_requests.cpp corosync/process_id.cpp)
 target_sources(diskhb_common PRIVATE
-    config/cluster_config.cpp config/host_config.cpp config/host_list.cpp paths/keys/path_config.cpp config/peer_config.cpp config/quorum_config.cpp
-    config/quorum_rules.cpp config/ring_config.cpp config/route_config.cpp config/sbd_settings.cpp config/settings.cpp
+    config/cluster_config.cpp config/host_config.cpp config/host_list.cpp paths/keys/path_config.cpp traffic/keys/peer_config.cpp config/quorum_config.cpp
+    config/quorum_rules.cpp config/ring_config.cpp traffic/keys/route_config.cpp config/sbd_settings.cpp config/settings.cpp
     config/toml_section.cpp ring/keys/tuning_config.cpp config/volume_roles.cpp)
 target_sources(diskhb_common PRIVATE
     host/address_conflict.cpp host/child_process.cpp host/corosync_answer.cpp host/drill_mark.cpp host/file.cpp firewall/firewall_reader.cpp
@@ -170,7 +170,7 @@ target_sources(diskhb_cli PRIVATE
 target_sources(diskhb_cli PRIVATE
     health/cib.cpp health/cluster_check.cpp health/cluster_picture.cpp health/dlm_check.cpp health/drill_check.cpp
     health/faults.cpp health/findings.cpp health/maintenance_check.cpp
-    health/network_needs.cpp health/host_protection.cpp health/layout.cpp health/layout_gaps.cpp health/protection.cpp health/quorum_check.cpp health/quorum_waits.cpp health/relay_firewall.cpp
+    health/network_needs.cpp health/host_protection.cpp health/layout.cpp health/layout_gaps.cpp health/protection.cpp health/quorum_check.cpp health/quorum_waits.cpp traffic/relay/findings/relay_firewall.cpp
     health/reboot_check.cpp volume/findings/seal_check.cpp health/service_check.cpp health/settings_check.cpp health/setup_check.cpp health/stonith_check.cpp health/verdict.cpp
     health/warnings.cpp health/watchdog_check.cpp)
 target_sources(diskhb_tools PRIVATE
@@ -179,7 +179,7 @@ target_sources(diskhb_cli PRIVATE group/cluster_session.cpp group/cluster_status
     group/record_exchange.cpp)
 target_sources(diskhb_cli PRIVATE
     facts/cluster_survey.cpp facts/network_users.cpp facts/node_survey.cpp facts/quorum_survey.cpp facts/service_survey.cpp
-    facts/protection_survey.cpp facts/relay_survey.cpp facts/start_survey.cpp)
+    facts/protection_survey.cpp traffic/relay/facts/relay_survey.cpp facts/start_survey.cpp)
 target_sources(diskhb_tools PRIVATE watch/alarm_gate.cpp watch/event_hook.cpp)
 target_sources(diskhb_cli PRIVATE watch/action_event.cpp watch/level_server.cpp watch/record_keeper.cpp watch/record_store.cpp watch/watcher.cpp)
 target_sources(diskhb_tools PRIVATE drill/drill_page.cpp drill/drill_script.cpp drill/drill_text.cpp drill/drill_trace.cpp)
@@ -188,7 +188,7 @@ target_sources(diskhb_cli PRIVATE
     setup/agent_removal.cpp setup/conf_agreement.cpp setup/conf_edit.cpp setup/conf_steps.cpp setup/config_edit.cpp firewall/setup/firewall_plan.cpp
     setup/former_name.cpp ring/setup/former_rings.cpp
     setup/growth.cpp setup/job_process.cpp setup/node_supply.cpp setup/plan_facts.cpp setup/plan_obstacles.cpp setup/plan_words.cpp
-    setup/planned_conf.cpp setup/planned_config.cpp setup/relay_plan.cpp ring/setup/ring_place.cpp setup/service_plan.cpp setup/setup_job.cpp
+    setup/planned_conf.cpp setup/planned_config.cpp traffic/relay/setup/relay_plan.cpp ring/setup/ring_place.cpp setup/service_plan.cpp setup/setup_job.cpp
     setup/setup_plan.cpp setup/setup_quorum.cpp setup/setup_requirements.cpp volume/setup/setup_slots.cpp setup/setup_steps.cpp
     setup/setup_survey.cpp setup/sites.cpp setup/team.cpp volume/setup/volume_survey.cpp setup/wanted_layout.cpp ring/setup/wanted_rings.cpp)
 if(DISKHB_WITH_PACEMAKER)

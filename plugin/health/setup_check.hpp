@@ -15,8 +15,8 @@
 #include "plugin/health/findings.hpp"
 #include "plugin/health/layout_gaps.hpp"
 #include "plugin/health/network_needs.hpp"
-#include "plugin/health/relay_firewall.hpp"
 #include "plugin/paths/keys/path_rules.hpp"
+#include "plugin/traffic/relay/findings/relay_firewall.hpp"
 #include "plugin/volume/storage_facts.hpp"
 
 namespace diskhb::cli {

@@ -10,9 +10,9 @@
 
 #include "plugin/control/finding.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
-#include "plugin/model/relay_interface.hpp"
 #include "plugin/net/network_use.hpp"
 #include "plugin/paths/keys/path_rules.hpp"
+#include "plugin/traffic/relay/findings/relay_interface.hpp"
 
 namespace diskhb::health {
 

@@ -26,11 +26,11 @@
 #include "plugin/ringd/config/running_addresses.hpp"
 #include "plugin/ringd/control_protocol.hpp"
 #include "plugin/ringd/copy/copy_service.hpp"
-#include "plugin/ringd/kernel/reconciler.hpp"
-#include "plugin/ringd/link/ring_traffic.hpp"
-#include "plugin/ringd/peer/peer_service.hpp"
-#include "plugin/ringd/relay/relay_service.hpp"
-#include "plugin/ringd/route/route_service.hpp"
+#include "plugin/traffic/peers/peer_service.hpp"
+#include "plugin/traffic/reconciler.hpp"
+#include "plugin/traffic/relay/relay_service.hpp"
+#include "plugin/traffic/ring_traffic.hpp"
+#include "plugin/traffic/routes/route_service.hpp"
 
 namespace diskhb::ringd {
 

@@ -7,9 +7,9 @@
 #include <map>
 #include <memory>
 
-#include "plugin/config/peer_config.hpp"
 #include "plugin/sensor/flow_judge.hpp"
 #include "plugin/sensor/probe_socket.hpp"
+#include "plugin/traffic/keys/peer_config.hpp"
 
 namespace diskhb::ringd {
 

@@ -12,9 +12,9 @@
 #include "plugin/firewall/firewall.hpp"
 #include "plugin/health/layout_gaps.hpp"
 #include "plugin/health/quorum_check.hpp"
-#include "plugin/model/relay_interface.hpp"
 #include "plugin/net/network_use.hpp"
 #include "plugin/setup/conf_edit.hpp"
+#include "plugin/traffic/relay/findings/relay_interface.hpp"
 
 namespace diskhb::cli {
 

@@ -12,9 +12,9 @@
 #include "plugin/health/warnings.hpp"
 #include "plugin/health/watchdog_check.hpp"
 #include "plugin/setup/planned_conf.hpp"
-#include "plugin/setup/relay_plan.hpp"
 #include "plugin/setup/service_plan.hpp"
 #include "plugin/setup/setup_quorum.hpp"
+#include "plugin/traffic/relay/setup/relay_plan.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -10,7 +10,6 @@
 #include "plugin/facts/cluster_survey.hpp"
 #include "plugin/facts/network_users.hpp"
 #include "plugin/facts/quorum_survey.hpp"
-#include "plugin/facts/relay_survey.hpp"
 #include "plugin/facts/service_survey.hpp"
 #include "plugin/firewall/firewall_reader.hpp"
 #include "plugin/host/corosync_answer.hpp"
@@ -22,6 +21,7 @@
 #include "plugin/setup/node_supply.hpp"
 #include "plugin/setup/plan_obstacles.hpp"
 #include "plugin/text/waiting.hpp"
+#include "plugin/traffic/relay/facts/relay_survey.hpp"
 #include "plugin/volume/setup/volume_survey.hpp"
 
 namespace diskhb::cli {

@@ -93,11 +93,11 @@ add_fuzz_targets(packet_parsers EDITS 200000
     TARGETS ip_packet routed_packet udp_packet gateway_answer peer_probe path_note relay
     SOURCES packet_fuzz.cpp
     PARSERS plugin/net/icmp_echo.cpp plugin/net/ip_address.cpp plugin/net/ip_prefix.cpp plugin/net/packet.cpp
-        plugin/net/udp_packet.cpp plugin/config/route_config.cpp plugin/notes/path_view.cpp
-        plugin/sensor/peer_probe.cpp plugin/ringd/peer/floating_claims.cpp plugin/ringd/tunnel/peer_table.cpp
-        plugin/ringd/peer/subnet_list.cpp
-        plugin/ringd/tunnel/route_table.cpp plugin/net/neighbour_packet.cpp plugin/net/offload.cpp
-        plugin/ringd/relay/relay_message.cpp)
+        plugin/net/udp_packet.cpp plugin/traffic/keys/route_config.cpp plugin/notes/path_view.cpp
+        plugin/sensor/peer_probe.cpp plugin/traffic/peers/floating_claims.cpp plugin/traffic/peer_table.cpp
+        plugin/traffic/peers/subnet_list.cpp
+        plugin/traffic/route_table.cpp plugin/net/neighbour_packet.cpp plugin/net/offload.cpp
+        plugin/traffic/relay/relay_message.cpp)
 
 add_fuzz_targets(group_parsers EDITS 100000
     TARGETS group_message quorum_word
@@ -109,7 +109,7 @@ add_fuzz_targets(json_parsers EDITS 30000 DICTIONARY json.dict
     TARGETS watch_note team_message route_message copy_message control_request quorum_request
     SOURCES json_fuzz.cpp
     PARSERS diskhb/control/control_request.cpp plugin/daemon/control_reply.cpp plugin/host/daemon_status.cpp
-        plugin/quorumd/quorum_status.cpp plugin/ringd/copy/copy_message.cpp plugin/ringd/route/route_message.cpp)
+        plugin/quorumd/quorum_status.cpp plugin/ringd/copy/copy_message.cpp plugin/traffic/routes/route_message.cpp)
 
 add_fuzz_targets(replay_parsers EDITS 30000
     TARGETS saved_decisions

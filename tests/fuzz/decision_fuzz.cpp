@@ -2,7 +2,7 @@
 // Arbitrary saved decisions, also with a right checksum, must be read or refused in one printable
 // line.
 #include "base/printable.hpp"
-#include "plugin/ringd/relay/relay_recorder.hpp"
+#include "plugin/traffic/relay/relay_recorder.hpp"
 #include "sim/replay/decision_file.hpp"
 #include "target.hpp"
 

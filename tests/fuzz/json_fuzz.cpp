@@ -5,7 +5,6 @@
 
 #include "base/printable.hpp"
 #include "control/control_request.hpp"
-#include "plugin/config/route_config.hpp"
 #include "plugin/control/setup_output.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/json_message.hpp"
@@ -13,8 +12,9 @@
 #include "plugin/quorumd/quorum_status.hpp"
 #include "plugin/ring/datagram_topic.hpp"
 #include "plugin/ringd/copy/copy_message.hpp"
-#include "plugin/ringd/route/route_message.hpp"
 #include "plugin/setup/team.hpp"
+#include "plugin/traffic/keys/route_config.hpp"
+#include "plugin/traffic/routes/route_message.hpp"
 #include "target.hpp"
 
 namespace diskhb::fuzz {

@@ -14,11 +14,11 @@
 #include "plugin/net/offload.hpp"
 #include "plugin/net/udp_packet.hpp"
 #include "plugin/notes/path_view.hpp"
-#include "plugin/ringd/peer/floating_claims.hpp"
-#include "plugin/ringd/peer/subnet_list.hpp"
-#include "plugin/ringd/relay/relay_message.hpp"
-#include "plugin/ringd/tunnel/merged_datagram.hpp"
 #include "plugin/sensor/peer_probe.hpp"
+#include "plugin/traffic/merged_datagram.hpp"
+#include "plugin/traffic/peers/floating_claims.hpp"
+#include "plugin/traffic/peers/subnet_list.hpp"
+#include "plugin/traffic/relay/relay_message.hpp"
 #include "target.hpp"
 
 namespace diskhb::fuzz {

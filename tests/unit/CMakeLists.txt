@@ -52,21 +52,21 @@ set(single_threaded
     quorumd/lease/volume_agreement_test.cpp quorumd/lease/withdrawal_test.cpp
     quorumd/volume/mismatch_file_test.cpp quorumd/vote/word_exchange_test.cpp
     ringd/config/address_conflict_test.cpp config/ring_config_test.cpp
-    ringd/config/node_list_test.cpp config/route_config_test.cpp
+    ringd/config/node_list_test.cpp traffic/route_config_test.cpp
     ringd/config/running_addresses_test.cpp
     sensor/running_settings_test.cpp paths/nodes_on_ring_test.cpp
     paths/path_config_test.cpp config/volume_roles_test.cpp
     ringd/copy/copy_message_test.cpp ringd/copy/copy_report_test.cpp
     paths/episode/episode_finder_test.cpp paths/episode/episode_list_test.cpp firewall/wish_test.cpp
     ring/change_log_test.cpp paths/loss_proof_test.cpp paths/path_report_test.cpp
-    ringd/relay/proof_test.cpp
-    ringd/relay/relay_test.cpp ringd/route/route_message_test.cpp ringd/route/route_policy_test.cpp
-    ringd/tunnel/packet_sender_test.cpp ringd/tunnel/route_table_test.cpp ringd/tunnel/route_window_test.cpp
+    traffic/relay/proof_test.cpp
+    traffic/relay/relay_test.cpp traffic/routes/route_message_test.cpp traffic/routes/route_policy_test.cpp
+    traffic/packet_sender_test.cpp traffic/route_table_test.cpp traffic/route_window_test.cpp
     support/sim_device_test.cpp
     watch/alarm_gate_test.cpp watch/episode_book_test.cpp watch/interconnect_test.cpp watch/stream_record_test.cpp
     health/maintenance_check_test.cpp health/dlm_check_test.cpp health/cib_test.cpp history/story_test.cpp
-    ringd/peer/host_policy_test.cpp ringd/peer/peer_policy_test.cpp ringd/peer/peer_traffic_test.cpp firewall/firewall_test.cpp
-    ringd/peer/subnets_test.cpp
+    traffic/peers/host_policy_test.cpp traffic/peers/peer_policy_test.cpp traffic/peers/peer_traffic_test.cpp firewall/firewall_test.cpp
+    traffic/peers/subnets_test.cpp
     engine/poll_budget_test.cpp corosync/conf/iops_advice_test.cpp log/skip_tally_test.cpp
     device/volume_upgrade_test.cpp)
 foreach(source ${single_threaded})

@@ -15,8 +15,6 @@
 #include "diskhb/copy.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/cli/common/verbs.hpp"
-#include "plugin/cli/ring/peer_text.hpp"
-#include "plugin/cli/ring/route_text.hpp"
 #include "plugin/config/cluster_config.hpp"
 #include "plugin/facts/protection_survey.hpp"
 #include "plugin/group/cluster_status.hpp"
@@ -29,6 +27,8 @@
 #include "plugin/text/table.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/text/version_text.hpp"
+#include "plugin/traffic/commands/peer_text.hpp"
+#include "plugin/traffic/commands/route_text.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -11,11 +11,11 @@
 #include <limits>
 
 #include "diskhb/statistics.hpp"
-#include "plugin/cli/ring/peer_text.hpp"
 #include "plugin/text/path_text.hpp"
 #include "plugin/text/reply_text.hpp"
 #include "plugin/text/table.hpp"
 #include "plugin/text/text.hpp"
+#include "plugin/traffic/commands/peer_text.hpp"
 
 namespace diskhb::cli {
 

@@ -5,9 +5,9 @@
 #include <fmt/ranges.h>
 
 #include "plugin/firewall/peer_obstacles.hpp"
-#include "plugin/health/relay_firewall.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/net/interface_name.hpp"
+#include "plugin/traffic/relay/findings/relay_firewall.hpp"
 
 namespace diskhb::cli {
 namespace {

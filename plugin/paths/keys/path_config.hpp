@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "plugin/config/peer_config.hpp"
 #include "plugin/net/packet.hpp"
 #include "plugin/paths/keys/path_rules.hpp"
+#include "plugin/traffic/keys/peer_config.hpp"
 
 namespace diskhb::ringd {
 

@@ -7,7 +7,7 @@
 #include "base/printable.hpp"
 #include "plugin/paths/replay/path_step.hpp"
 #include "plugin/paths/replay/reason_watch.hpp"
-#include "plugin/ringd/relay/relay_recorder.hpp"
+#include "plugin/traffic/relay/relay_recorder.hpp"
 
 namespace diskhb::replay {
 namespace {

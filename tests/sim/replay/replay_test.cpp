@@ -8,7 +8,7 @@
 #include "base/content_of.hpp"
 #include "plugin/paths/replay/path_recorder.hpp"
 #include "plugin/paths/replay/path_step.hpp"
-#include "plugin/ringd/relay/relay_recorder.hpp"
+#include "plugin/traffic/relay/relay_recorder.hpp"
 #include "saving_test.hpp"
 #include "support/source_path.hpp"
 

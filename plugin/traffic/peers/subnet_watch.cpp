@@ -1,0 +1,378 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/traffic/peers/subnet_watch.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <sstream>
+#include <utility>
+
+#include "base/content_of.hpp"
+#include "plugin/host/file.hpp"
+
+namespace diskhb::ringd {
+
+namespace {
+
+constexpr unsigned steps_per_survey = 600;
+constexpr unsigned steps_per_survey_in_doubt = 100;
+constexpr unsigned steps_between_surveys = 5;
+
+std::string subnets_file(const daemon_config& config) {
+    return std::filesystem::path(config.control_socket).replace_filename("diskhbd.subnets");
+}
+
+}  // namespace
+
+subnet_watch::subnet_watch(const daemon_config& config, std::string ring_interface,
+                           send_function send)
+    : config_(config),
+      ring_interface_(std::move(ring_interface)),
+      send_(std::move(send)),
+      filters_age_(steps_between_surveys) {
+    read_file();
+    look_at_host();
+    shared_.tell_all();
+}
+
+void subnet_watch::take_config() {
+    scope_due_in_ = 0;
+    look_at_host();
+}
+
+void subnet_watch::take_message(std::uint32_t from, std::span<const std::byte> bytes) {
+    if (auto list = parse_subnet_list(bytes)) {
+        shared_.take_list(from, std::move(*list));
+    }
+}
+
+void subnet_watch::take_ring_probe(std::uint32_t from, const peer_probe& probe) {
+    const auto pair = shared_.all().find(probe.source);
+    if (!probe.is_reply && pair != shared_.all().end() && pair->second.node_id == from &&
+        pair->second.source == probe.target) {
+        shared_.take_probe(probe.source);
+    }
+}
+
+bool subnet_watch::step(const snapshot& seen, const std::set<std::uint32_t>& beating,
+                        const std::set<std::uint32_t>& doubted) {
+    has_new_doubt_ |= doubted_.empty() && !doubted.empty();
+    beating_ = beating;
+    doubted_ = doubted;
+    if (seen.own->tables && seen.own->tables != host_) {
+        host_ = seen.own->tables;
+        look_at_host();
+    }
+    if (!host_) {
+        return false;
+    }
+    const bool had_unknown_tunnel = scope_ && !scope_->unknown_tunnel.empty();
+    const bool had_scope = scope_.has_value();
+    follow_scope();
+    if (!scope_) {
+        return follow_filters();
+    }
+    if (own_.step(doubted.empty())) {
+        look_at_host();
+    }
+    follow_probes(seen);
+    guess_subnets(seen);
+    const auto todo = shared_.step(beating, doubted.empty());
+    for (const std::uint32_t node_id : todo.tell) {
+        subnet_list list = told_;
+        list.asks = shared_.list_of(node_id) == nullptr;
+        send_(node_id, encode(list));
+    }
+    ask_by_arp(todo.ask_by_arp);
+    write_file();
+    const bool has_other_scope = !had_scope || had_unknown_tunnel == scope_->unknown_tunnel.empty();
+    return follow_filters() || has_other_scope;
+}
+
+void subnet_watch::look_at_host() {
+    shared_subnets::surroundings around;
+    around.configured = {config_.cluster_addresses.begin(), config_.cluster_addresses.end()};
+    std::set<net::ip_address> sources;
+    for (const peer_path& path : config_.peers.paths) {
+        if (path.origin == path_origin::configured) {
+            sources.insert(path.source);
+            around.configured.insert({path.source, path.address});
+        }
+    }
+    if (host_ && scope_) {
+        own_.take(*host_, sources, scope_->left_out);
+    }
+    std::erase_if(interfaces_, [&](const auto& each) { return !sources.contains(each.first); });
+    for (const auto& each : host_ ? host_->addresses : std::vector<net::interface_address>()) {
+        around.local.insert(each.address);
+        if (sources.contains(each.address)) {
+            interfaces_[each.address] = each.interface;
+        }
+    }
+    for (const own_subnet& each : own_.all()) {
+        interfaces_[each.entry.address] = each.interface;
+    }
+    for (const corosync::conf_node& node : config_.nodes) {
+        around.nodes.insert(node.node_id);
+    }
+    around.nodes.erase(config_.node_id);
+    around.own = own_.all();
+    shared_.take_own(std::move(around));
+    if (const subnet_list list = own_.list(); std::exchange(told_, list) != list) {
+        shared_.tell_all();
+    }
+}
+
+void subnet_watch::follow_probes(const snapshot& seen) {
+    for (const auto& [address, found] : seen.peers->addresses) {
+        const auto pair = shared_.all().find(address);
+        if (found.verdict.is_proven && pair != shared_.all().end() &&
+            pair->second.source == found.path.source &&
+            pair->second.node_id == found.path.node_id) {
+            shared_.take_probe(address);
+        }
+    }
+}
+
+// An older diskhbd names no address, and reports a network only if it has clients or the relay. So
+// any neighbour in a subnet may be that node.
+void subnet_watch::guess_subnets(const snapshot& seen) {
+    const bool has_mute_node = std::ranges::any_of(
+        beating_, [&](std::uint32_t node_id) { return shared_.list_of(node_id) == nullptr; });
+    std::set<std::string> configured;
+    for (const peer_path& path : config_.peers.paths) {
+        if (path.origin == path_origin::configured && interfaces_.contains(path.source)) {
+            configured.insert(interfaces_.at(path.source));
+        }
+    }
+    const auto former = std::exchange(guessed_, {});
+    for (const own_subnet& each : own_.all()) {
+        if (each.is_inner || configured.contains(each.interface)) {
+            continue;
+        }
+        const network_facts* const facts = seen.network(each.interface);
+        const bool works = facts != nullptr && facts->has_carrier && !is_lost(facts->view.state) &&
+                           (facts->is_lit_elsewhere || !facts->is_shared);
+        const auto is_there = [&](const net::neighbour_entry& one) {
+            return each.entry.subnet().contains(one.address);
+        };
+        if (former.contains(each.interface) ||
+            (has_mute_node && works &&
+             (facts->is_shared || std::ranges::any_of(host_->neighbours, is_there)))) {
+            guessed_[each.interface] = !works;
+        }
+    }
+}
+
+void subnet_watch::ask_by_arp(const std::vector<net::ip_address>& addresses) {
+    if (std::ranges::all_of(shared_.all(), [](const auto& each) {
+            return each.second.proof == subnet_proof::probe;
+        })) {
+        arp_.reset();
+        return;
+    }
+    net::neighbour_socket& socket = arp_ ? *arp_ : arp_.emplace();
+    for (const auto& [index, who] : socket.answers()) {
+        shared_.take_arp(who.address, who.mac);
+    }
+    for (const net::ip_address& address : addresses) {
+        const own_subnet* const own = own_at(shared_.all().at(address).source);
+        if (own != nullptr && own->is_present && own->entry.mac != net::mac_address()) {
+            socket.ask(own->interface_index, {own->entry.address, own->entry.mac}, address);
+        }
+    }
+}
+
+// A fault takes away the routes that show the scope, so it only grows until all is well.
+void subnet_watch::follow_scope() {
+    if (auto fresh = scope_job_.take()) {
+        const bool is_well =
+            doubted_.empty() && std::ranges::none_of(host_->links, [&](auto& each) {
+                return scope_ && scope_->left_out.contains(each.name) &&
+                       !host_->has_carrier(each.index);
+            });
+        if (scope_ && !is_well) {
+            fresh->left_out.merge(std::set(scope_->left_out));
+            fresh->unknown_tunnel = scope_->unknown_tunnel;
+        }
+        scope_ = std::move(fresh);
+        look_at_host();
+    }
+    if (scope_job_.is_running() || (scope_due_in_ != 0 && --scope_due_in_ != 0)) {
+        return;
+    }
+    // At a boot, the volume and the tunnel may come later than diskhbd.
+    scope_due_in_ = beating_.empty() || !scope_ ? steps_per_survey / 10 : steps_per_survey;
+    std::set<net::ip_address> links;
+    for (const peer_path& path : config_.peers.paths) {
+        if (path.link) {
+            links.insert(path.source);
+        }
+    }
+    std::vector<std::string> volumes;
+    for (const ring_config& ring : config_.rings) {
+        std::ranges::copy(volume_paths(ring.roles), std::back_inserter(volumes));
+    }
+    scope_job_.start(
+        [volumes, links, host = host_] { return survey_scope(volumes, *host, links); });
+}
+
+bool subnet_watch::follow_filters() {
+    auto fresh = filter_job_.take();
+    if (fresh) {
+        filters_ = std::move(*fresh);
+    }
+    const bool is_due =
+        has_new_doubt_ || surveyed_ != config_.peers.paths ||
+        filters_age_ >= (doubted_.empty() ? steps_per_survey : steps_per_survey_in_doubt);
+    if (++filters_age_ < steps_between_surveys || !is_due || filter_job_.is_running()) {
+        return fresh.has_value();
+    }
+    filters_age_ = 0;
+    has_new_doubt_ = false;
+    surveyed_ = config_.peers.paths;
+    std::vector<surveyed_path> asked;
+    for (const peer_path& path : surveyed_) {
+        if (const auto found = interfaces_.find(path.source); found != interfaces_.end()) {
+            asked.push_back({path, found->second});
+        }
+    }
+    filter_job_.start([asked, host = host_, ring = ring_interface_] {
+        return survey_filters(asked, *host, ring);
+    });
+    return fresh.has_value();
+}
+
+const std::vector<peer_path>& subnet_watch::paths() const {
+    if (std::exchange(paths_revision_, shared_.revision()) == shared_.revision()) {
+        return paths_;
+    }
+    paths_.clear();
+    for (const auto& [address, pair] : shared_.all()) {
+        paths_.push_back(
+            {pair.node_id, name_of(pair.node_id), pair.source, address, std::nullopt,
+             pair.proof == subnet_proof::probe ? path_origin::found : path_origin::candidate});
+    }
+    return paths_;
+}
+
+filter_verdict subnet_watch::verdict_on(const peer_path& path) const {
+    const auto found = filters_.find(path.address);
+    if (path.origin == path_origin::configured) {
+        return {"", found == filters_.end() ? "" : found->second.drops};
+    }
+    if (!scope_ || found == filters_.end()) {
+        return {"diskhbd has not examined this host's storage and firewall yet"};
+    }
+    if (!scope_->unknown_tunnel.empty()) {
+        return {fmt::format("it may lie under the tunnel {}, which holds a link of Corosync",
+                            scope_->unknown_tunnel)};
+    }
+    return found->second;
+}
+
+std::vector<std::string> subnet_watch::uncovered(bool only_lost) const {
+    std::vector<std::string> texts;
+    for (const peer_path& path : paths()) {
+        const shared_subnet& pair = shared_.all().at(path.address);
+        if (pair.proof == subnet_proof::arp && beating_.contains(pair.node_id) &&
+            (!only_lost || pair.is_silent())) {
+            texts.push_back(fmt::format(
+                "{}: no probe has passed; let both firewalls accept UDP port {} on that subnet",
+                text_of(path), config_.peers.port));
+        }
+    }
+    for (const std::uint32_t node_id : beating_) {
+        add_uncovered_of(node_id, only_lost, texts);
+    }
+    return texts;
+}
+
+void subnet_watch::add_uncovered_of(std::uint32_t node_id, bool only_lost,
+                                    std::vector<std::string>& texts) const {
+    if (const subnet_list* const list = shared_.list_of(node_id)) {
+        if ((list->is_incomplete || told_.is_incomplete) &&
+            (!only_lost || doubted_.contains(node_id))) {
+            texts.push_back(fmt::format("further subnets to node {}: a host has more than {}",
+                                        node_id, subnets_most));
+        }
+        return;
+    }
+    for (const own_subnet& each : own_.all()) {
+        const auto guessed = guessed_.find(each.interface);
+        const bool is_paired = std::ranges::any_of(shared_.all(), [&](const auto& pair) {
+            return pair.second.node_id == node_id && pair.second.source == each.entry.address;
+        });
+        if (guessed != guessed_.end() && !is_paired && (!only_lost || guessed->second)) {
+            texts.push_back(fmt::format(
+                "{} to node {}: that node names no subnets; upgrade diskhb there, and set peers = "
+                "true",
+                net::to_string(each.entry.subnet()), node_id));
+        }
+    }
+}
+
+std::string subnet_watch::text_of(const peer_path& path) const {
+    const own_subnet* const own = own_at(path.source);
+    return fmt::format(
+        "{} to node {} ({}) at {}",
+        own == nullptr ? net::to_string(path.source) : net::to_string(own->entry.subnet()),
+        path.node_id, path.name.empty() ? "-" : path.name, net::to_string(path.address));
+}
+
+// Lines of "own ADDRESS BITS INTERFACE" and of "probe|arp ADDRESS NODE SOURCE".
+void subnet_watch::read_file() {
+    std::istringstream words(content_of(subnets_file(config_)));
+    std::string kind;
+    std::string first;
+    std::string last;
+    for (std::uint32_t number = 0; words >> kind >> first >> number >> last;) {
+        const auto address = net::parse_ip_address(first);
+        const auto source = net::parse_ip_address(last);
+        if (!address || !address->is_routable_unicast()) {
+            continue;
+        }
+        if (kind == "own") {
+            own_.remember({*address, static_cast<std::uint8_t>(std::min(number, 255U))}, last);
+        } else if (source && source->family == address->family) {
+            shared_.remember(*address, {number, *source,
+                                        kind == "probe" ? subnet_proof::probe : subnet_proof::arp});
+        }
+    }
+}
+
+// If that fails, the next diskhbd learns from the other nodes.
+void subnet_watch::write_file() {
+    if (std::exchange(written_revision_, shared_.revision()) == shared_.revision()) {
+        return;
+    }
+    std::string text;
+    for (const own_subnet& each : own_.all()) {
+        text += fmt::format("own {} {} {}\n", net::to_string(each.entry.address),
+                            each.entry.prefix_bits, each.interface);
+    }
+    for (const auto& [address, pair] : shared_.all()) {
+        if (pair.proof != subnet_proof::none) {
+            text +=
+                fmt::format("{} {} {} {}\n", pair.proof == subnet_proof::probe ? "probe" : "arp",
+                            net::to_string(address), pair.node_id, net::to_string(pair.source));
+        }
+    }
+    if (std::exchange(written_, text) != text) {
+        (void)cli::write_record(subnets_file(config_), text);
+    }
+}
+
+const own_subnet* subnet_watch::own_at(const net::ip_address& address) const {
+    const auto found = std::ranges::find_if(
+        own_.all(), [&](const own_subnet& each) { return each.entry.address == address; });
+    return found == own_.all().end() ? nullptr : &*found;
+}
+
+std::string subnet_watch::name_of(std::uint32_t node_id) const {
+    const auto found = std::ranges::find(config_.nodes, node_id, &corosync::conf_node::node_id);
+    return found == config_.nodes.end() ? "" : found->name;
+}
+
+}  // namespace diskhb::ringd

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What the relay can do for each interface of this host, before diskhbd has asked the other nodes.
+#pragma once
+
+#include <vector>
+
+#include "plugin/config/host_config.hpp"
+#include "plugin/corosync/link_states.hpp"
+#include "plugin/traffic/relay/findings/relay_interface.hpp"
+
+namespace diskhb::cli {
+
+// `volumes`: those of rings that `config` lacks yet.
+std::vector<relay_interface> survey_relay(const host_config& config,
+                                          const corosync::link_report& links,
+                                          std::vector<std::string> volumes);
+
+// By the output of NetworkManager --print-config.
+bool ignores_carrier(const std::string& configuration, const std::string& interface);
+// By a .network file of systemd-networkd, followed by its drop-ins.
+bool ignores_carrier_loss(const std::string& settings);
+
+}  // namespace diskhb::cli

@@ -1,0 +1,294 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include <gmock/gmock.h>
+
+#include "plugin/firewall/peer_obstacles.hpp"
+#include "plugin/net/udp_packet.hpp"
+#include "plugin/sensor/peer_probe.hpp"
+#include "plugin/traffic/peer_table.hpp"
+#include "plugin/traffic/peers/shared_subnets.hpp"
+#include "plugin/traffic/peers/subnet_survey.hpp"
+
+namespace diskhb::ringd::subnets_tests {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+net::ip_address ip(const std::string& text) {
+    return net::parse_ip_address(text).value_or(net::ip_address());
+}
+
+constexpr net::mac_address their_mac{2, 0, 0, 0, 0, 2};
+
+TEST(subnet_list_test, survives_the_ring_and_is_no_probe) {
+    const subnet_list list{{{ip("10.1.0.2"), 24, their_mac}, {ip("fd00::2"), 64}}, true, true};
+    const auto bytes = encode(list);
+    EXPECT_EQ(parse_subnet_list(bytes), list);
+    EXPECT_FALSE(parse_peer_probe(bytes));
+    for (std::size_t size = 0; size < bytes.size(); ++size) {
+        EXPECT_FALSE(parse_subnet_list(std::span(bytes).first(size))) << size;
+    }
+}
+
+TEST(subnet_list_test, leaves_out_what_is_no_subnet) {
+    const subnet_list list{
+        {{ip("10.1.0.2"), 0}, {ip("10.1.0.2"), 32}, {ip("10.1.0.2"), 200}, {ip("127.0.0.1"), 8}}};
+    EXPECT_EQ(parse_subnet_list(encode(list)), subnet_list());
+}
+
+class own_subnets_test : public testing::Test {
+  protected:
+    own_subnets_test() {
+        add_link("eth0");
+        add_link("eth1");
+        add(1, "192.0.2.1");
+        add(2, "10.1.0.1");
+    }
+    int add_link(const std::string& name, const char* kind = "") {
+        net::link_info& link = host_.links.emplace_back();
+        link.index = static_cast<int>(host_.links.size());
+        link.name = name;
+        link.kind = kind;
+        link.up = link.has_carrier = true;
+        return link.index;
+    }
+    void add(int index, const std::string& address, std::uint8_t bits = 24) {
+        host_.addresses.push_back({index, host_.link(index).name, ip(address), bits});
+    }
+    void remove(const char* address) {
+        std::erase_if(host_.addresses,
+                      [&](const auto& each) { return each.address == ip(address); });
+    }
+    std::vector<std::string> after(unsigned steps, bool is_calm = true) {
+        own_.take(host_, {ip("192.0.2.1")}, left_out_);
+        for (unsigned step = 0; step < steps; ++step) {
+            if (own_.step(is_calm)) {
+                own_.take(host_, {ip("192.0.2.1")}, left_out_);
+            }
+        }
+        std::vector<std::string> all;
+        for (const subnet_entry& each : own_.list().entries) {
+            all.push_back(net::to_string(each.address));
+        }
+        return all;
+    }
+
+    net::host_ports host_;
+    std::set<std::string> left_out_;
+    own_subnets own_;
+};
+
+TEST_F(own_subnets_test, names_no_floating_address) {
+    add(2, "10.1.0.50");
+    add(2, "10.9.0.50", 32);
+    add(1, "198.51.100.50");
+    add(2, "fd00::50", 64);
+    add(2, "fd00::1", 64);
+    EXPECT_THAT(after(1), ElementsAre("192.0.2.1", "10.1.0.1", "fd00::1"));
+}
+
+TEST_F(own_subnets_test, leaves_out_the_way_to_the_volume) {
+    after(1);
+    left_out_ = {"eth1"};
+    EXPECT_THAT(after(1), ElementsAre("192.0.2.1"));
+}
+
+TEST_F(own_subnets_test, keeps_an_address_that_goes_in_a_fault) {
+    add(2, "10.1.0.50");
+    after(1);
+    remove("10.1.0.1");
+    host_.links[1].has_carrier = false;
+    EXPECT_THAT(after(10'000), ElementsAre("192.0.2.1", "10.1.0.1"));
+    host_.links[1].has_carrier = true;
+    EXPECT_THAT(after(10'000, false), ElementsAre("192.0.2.1", "10.1.0.1"));
+    EXPECT_THAT(after(own_subnets::await_for - 1), ElementsAre("192.0.2.1", "10.1.0.1"));
+    EXPECT_THAT(after(1), ElementsAre("192.0.2.1", "10.1.0.50"));
+}
+
+TEST_F(own_subnets_test, follows_an_address_that_changes) {
+    after(1);
+    remove("10.1.0.1");
+    add(2, "10.1.0.11");
+    EXPECT_THAT(after(own_subnets::forget_after), ElementsAre("192.0.2.1", "10.1.0.11"));
+}
+
+TEST_F(own_subnets_test, prefers_a_nic_to_the_bridges_of_containers) {
+    for (std::size_t number = 0; number < 2 * subnets_most; ++number) {
+        add(add_link("br" + std::to_string(number), "bridge"),
+            "172.17." + std::to_string(number) + ".1");
+    }
+    add(add_link("eth2"), "10.2.0.1");
+    EXPECT_THAT(after(1),
+                testing::AllOf(testing::SizeIs(subnets_most), testing::Contains("10.2.0.1")));
+    EXPECT_FALSE(own_.list().is_incomplete);
+    for (std::size_t number = 0; number < subnets_most; ++number) {
+        add(add_link("vlan" + std::to_string(number)), "10.3." + std::to_string(number) + ".1");
+    }
+    EXPECT_THAT(after(1), testing::SizeIs(subnets_most));
+    EXPECT_TRUE(own_.list().is_incomplete);
+}
+
+class shared_subnets_test : public testing::Test {
+  protected:
+    shared_subnets_test() {
+        for (const char* const address : {"192.0.2.1", "10.1.0.1", "172.17.0.1"}) {
+            around_.own.push_back({{ip(address), 24}, "any"});
+        }
+        around_.configured = {ip("192.0.2.1"), ip("192.0.2.2")};
+        around_.nodes = {2, 3};
+        shared_.take_own(around_);
+    }
+    void hear(std::uint32_t node_id, std::initializer_list<const char*> addresses) {
+        subnet_list list;
+        for (const char* const each : addresses) {
+            list.entries.push_back({ip(each), 24, their_mac});
+        }
+        shared_.take_list(node_id, list);
+    }
+    // Returns the number of lists that were sent.
+    std::size_t run(unsigned steps, bool is_calm = true) {
+        std::size_t told = 0;
+        for (unsigned step = 0; step < steps; ++step) {
+            told += shared_.step({2}, is_calm).tell.size();
+        }
+        return told;
+    }
+    std::vector<std::string> paired() const {
+        std::vector<std::string> all;
+        for (const auto& [address, pair] : shared_.all()) {
+            all.push_back(net::to_string(address));
+        }
+        return all;
+    }
+    const shared_subnet& second() const { return shared_.all().at(ip("10.1.0.2")); }
+
+    shared_subnets::surroundings around_;
+    shared_subnets shared_;
+};
+
+TEST_F(shared_subnets_test, pairs_only_further_subnets_of_both_nodes) {
+    hear(2, {"192.0.2.2", "10.1.0.2", "10.2.0.2", "172.17.0.1"});
+    hear(9, {"10.1.0.9"});
+    EXPECT_THAT(paired(), ElementsAre("10.1.0.2"));
+    hear(3, {"10.1.0.2"});
+    EXPECT_THAT(paired(), IsEmpty()) << "two nodes name it";
+}
+
+TEST_F(shared_subnets_test, takes_no_other_host_for_the_node) {
+    hear(2, {"10.1.0.2"});
+    run(50);
+    shared_.take_arp(ip("10.1.0.2"), {2, 0, 0, 0, 0, 99});
+    EXPECT_EQ(second().proof, subnet_proof::none);
+    EXPECT_FALSE(second().is_silent());
+}
+
+TEST_F(shared_subnets_test, notices_a_loss_where_only_arp_passes) {
+    hear(2, {"10.1.0.2"});
+    shared_.take_arp(ip("10.1.0.2"), their_mac);
+    run(9, false);
+    EXPECT_TRUE(second().is_silent());
+    shared_.take_arp(ip("10.1.0.2"), their_mac);
+    EXPECT_FALSE(second().is_silent());
+}
+
+TEST_F(shared_subnets_test, has_a_new_revision_only_after_a_change) {
+    auto seen = shared_.revision();
+    const auto has_changed = [&] {
+        return std::exchange(seen, shared_.revision()) != shared_.revision();
+    };
+    hear(2, {"10.1.0.2"});
+    EXPECT_TRUE(has_changed());
+    shared_.take_arp(ip("10.1.0.2"), their_mac);
+    EXPECT_TRUE(has_changed());
+    shared_.take_probe(ip("10.1.0.2"));
+    EXPECT_TRUE(has_changed());
+    shared_.take_probe(ip("10.1.0.2"));
+    run(5, false);
+    EXPECT_FALSE(has_changed());
+}
+
+TEST_F(shared_subnets_test, forgets_no_subnet_during_a_fault) {
+    hear(2, {"10.1.0.2"});
+    shared_.take_probe(ip("10.1.0.2"));
+    run(1, false);
+    hear(2, {});
+    run(10'000, false);
+    EXPECT_THAT(paired(), ElementsAre("10.1.0.2"));
+    run(shared_subnets::drop_after_calm);
+    EXPECT_THAT(paired(), IsEmpty());
+}
+
+TEST_F(shared_subnets_test, keeps_what_it_remembers_until_the_node_stays_mute) {
+    shared_.remember(ip("10.1.0.2"), {2, ip("10.1.0.1"), subnet_proof::probe});
+    run(shared_subnets::list_lifetime - 1);
+    EXPECT_THAT(paired(), ElementsAre("10.1.0.2"));
+    run(1);
+    EXPECT_THAT(paired(), IsEmpty());
+}
+
+TEST_F(shared_subnets_test, never_routes_an_address_that_has_come_here) {
+    hear(2, {"10.1.0.2"});
+    shared_.take_probe(ip("10.1.0.2"));
+    around_.local = {ip("10.1.0.2")};
+    shared_.take_own(around_);
+    EXPECT_THAT(paired(), IsEmpty());
+}
+
+TEST_F(shared_subnets_test, tells_rarely_unless_there_is_news) {
+    EXPECT_EQ(run(10 * shared_subnets::list_interval), 10U);
+    shared_.tell_all();
+    EXPECT_EQ(run(30), 3U);
+    shared_.take_list(2, {.asks = true});
+    EXPECT_EQ(run(1), 1U);
+}
+
+TEST(found_subnet_test, passes_no_packet_from_another_subnet) {
+    peer_table table;
+    table.set({{2, "", ip("192.0.2.1"), ip("192.0.2.2"), 0},
+               {2, "", ip("10.1.0.1"), ip("10.1.0.2"), {}, path_origin::found}},
+              {}, {{ip("10.1.0.1"), {ip("10.1.0.50")}}});
+    const auto passes = [&](const char* from, const char* to) {
+        return table.decide_inbound(2, net::make_udp_packet(ip(from), ip(to), 53, {})).has_value();
+    };
+    EXPECT_TRUE(passes("10.1.0.2", "10.1.0.1"));
+    EXPECT_TRUE(passes("10.1.0.2", "10.1.0.50"));
+    EXPECT_FALSE(passes("192.0.2.2", "10.1.0.1"));
+    EXPECT_FALSE(passes("10.1.0.2", "192.0.2.1"));
+}
+
+std::string judge(const auto& function, const std::string& policy, const std::string& rules) {
+    return function(
+        daemon::parse_nft(
+            "table inet site {\nchain in {\ntype filter hook input priority 0; policy " + policy +
+            ";\n" + rules + "\n}\n}\n"),
+        daemon::peer_network{"eth1", ip("10.1.0.1"), ip("10.1.0.2")}, "dhb0r");
+}
+
+TEST(found_subnet_test, opens_no_port_that_is_closed_on_its_nic) {
+    const auto opening = [](const char* policy, const char* rules) {
+        return judge(daemon::firewall_opening, policy, rules);
+    };
+    EXPECT_THAT(opening("accept", "iifname eth1 tcp dport 5432 drop"), HasSubstr("5432/tcp"));
+    EXPECT_THAT(opening("drop", "iifname dhb0r accept\nudp dport 5404 accept"), HasSubstr("eth1"));
+    EXPECT_NE(opening("accept", "iifname eth1 ip saddr @unknown drop"), "");
+    EXPECT_NE(opening("accept", "iifname eth1 ip protocol icmp drop"), "");
+    EXPECT_EQ(opening("drop", "tcp dport 22 accept\niifname eth0 accept"), "");
+    EXPECT_EQ(opening("drop", "iifname { eth1, dhb0r } accept"), "");
+    EXPECT_EQ(opening("drop", "iifname eth1 accept"), "");
+}
+
+TEST(found_subnet_test, finds_a_firewall_that_blocks_the_node_everywhere) {
+    EXPECT_NE(judge(daemon::firewall_block, "accept", "ip saddr 10.1.0.2 drop"), "");
+    EXPECT_EQ(judge(daemon::firewall_block, "drop", "tcp dport 5432 accept"), "");
+}
+
+TEST(found_subnet_test, reads_the_ends_of_a_tunnel) {
+    EXPECT_THAT(tunnel_ends_in("a2V5=\t10.1.0.2:51820\nb2V5=\t[fd00::3]:51820\nc2V5=\t(none)\n"),
+                ElementsAre(ip("10.1.0.2"), ip("fd00::3")));
+    EXPECT_THAT(tunnel_ends_in("vxlan id 7 remote 10.1.0.2 local 10.1.0.1 dev eth1"),
+                ElementsAre(ip("10.1.0.2")));
+}
+
+}  // namespace
+}  // namespace diskhb::ringd::subnets_tests
