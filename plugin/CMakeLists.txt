@@ -23,14 +23,14 @@ target_sources(diskhb_cli PRIVATE
     volume/commands/copy_lag.cpp cli/common/page_file.cpp cli/common/since_option.cpp
     cli/quorum/quorum_status_text.cpp cli/quorum/volume_change.cpp cli/report/local_report.cpp
     cli/report/report_archive.cpp cli/report/saved_decisions.cpp cli/report/secret_filter.cpp
-    cli/ring/copy_attributes.cpp cli/ring/metrics.cpp
+    sites/commands/copy_attributes.cpp cli/ring/metrics.cpp
     traffic/commands/peer_text.cpp traffic/commands/route_text.cpp cli/ring/top.cpp volume/commands/capture_file.cpp
     volume/commands/measure_page.cpp volume/commands/pcapng.cpp volume/commands/slot_capture.cpp)
 
 add_executable(diskhb_command cli/main.cpp cli/verbs.cpp
     cli/cluster/check_verb.cpp cli/cluster/history_verb.cpp
     cli/cluster/drill_verb.cpp cli/cluster/setup_verb.cpp cli/cluster/verdict_verb.cpp cli/cluster/watch_verb.cpp
-    cli/quorum/override_verb.cpp cli/quorum/quorum_verb.cpp cli/report/report_verb.cpp cli/ring/copy_verb.cpp
+    cli/quorum/override_verb.cpp cli/quorum/quorum_verb.cpp cli/report/report_verb.cpp sites/commands/copy_verb.cpp
     cli/ring/maintenance_verb.cpp cli/ring/metrics_verb.cpp ring/commands/ping_verb.cpp cli/ring/status_verb.cpp
     cli/ring/top_verb.cpp volume/commands/capture_verb.cpp volume/commands/dump_verb.cpp volume/commands/format_verb.cpp
     volume/commands/info_verb.cpp volume/commands/measure_verb.cpp volume/commands/slot_verb.cpp)
@@ -57,8 +57,8 @@ target_link_libraries(diskhb_ringd_tunnel PUBLIC diskhb_common)
 
 add_library(diskhb_ringd STATIC
     ringd/config/node_list.cpp ringd/config/running_addresses.cpp sensor/running_settings.cpp
-    ringd/copy/copy_command.cpp ringd/copy/copy_message.cpp ringd/copy/copy_network.cpp ringd/copy/copy_report.cpp
-    ringd/copy/copy_runner.cpp ringd/copy/copy_service.cpp
+    sites/copy_command.cpp sites/copy_message.cpp sites/copy_network.cpp sites/copy_report.cpp
+    sites/copy_runner.cpp sites/copy_service.cpp
     paths/episode/episode_finder.cpp paths/episode/episode_journal.cpp paths/episode/episode_list.cpp paths/episode/episode_service.cpp
     paths/episode/nic_signs.cpp paths/episode/node_signs.cpp paths/episode/pair_signs.cpp paths/episode/ring_sights.cpp paths/episode/scene.cpp
     paths/episode/sign.cpp
@@ -108,10 +108,10 @@ target_link_libraries(diskhb_quorumd PUBLIC diskhb_common)
 add_executable(diskhb-quorumd quorumd/main.cpp)
 target_link_libraries(diskhb-quorumd PRIVATE diskhb_quorumd)
 install(TARGETS diskhb-quorumd DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
-add_library(diskhb_copyd STATIC copyd/copy_daemon.cpp copyd/target_check.cpp)
+add_library(diskhb_copyd STATIC sites/daemon/copy_daemon.cpp sites/daemon/target_check.cpp)
 target_link_libraries(diskhb_copyd PUBLIC diskhb_ringd)
 
-add_executable(diskhb-copyd copyd/main.cpp)
+add_executable(diskhb-copyd sites/daemon/main.cpp)
 target_link_libraries(diskhb-copyd PRIVATE diskhb_copyd)
 install(TARGETS diskhb-copyd DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
 add_executable(diskhb_schema control/schema.cpp)
@@ -139,7 +139,7 @@ target_sources(diskhb_common PRIVATE
 target_sources(diskhb_common PRIVATE
     config/cluster_config.cpp config/host_config.cpp config/host_list.cpp paths/keys/path_config.cpp traffic/keys/peer_config.cpp config/quorum_config.cpp
     config/quorum_rules.cpp config/ring_config.cpp traffic/keys/route_config.cpp config/sbd_settings.cpp config/settings.cpp
-    config/toml_section.cpp ring/keys/tuning_config.cpp config/volume_roles.cpp)
+    config/toml_section.cpp ring/keys/tuning_config.cpp sites/keys/volume_roles.cpp)
 target_sources(diskhb_common PRIVATE
     host/address_conflict.cpp host/child_process.cpp host/corosync_answer.cpp host/drill_mark.cpp host/file.cpp firewall/firewall_reader.cpp
     host/network_record.cpp volume/path_silence.cpp firewall/peer_obstacles.cpp host/programs.cpp volume/relay_scope.cpp host/service_account.cpp
@@ -190,7 +190,7 @@ target_sources(diskhb_cli PRIVATE
     setup/growth.cpp setup/job_process.cpp setup/node_supply.cpp setup/plan_facts.cpp setup/plan_obstacles.cpp setup/plan_words.cpp
     setup/planned_conf.cpp setup/planned_config.cpp traffic/relay/setup/relay_plan.cpp ring/setup/ring_place.cpp setup/service_plan.cpp setup/setup_job.cpp
     setup/setup_plan.cpp setup/setup_quorum.cpp setup/setup_requirements.cpp volume/setup/setup_slots.cpp setup/setup_steps.cpp
-    setup/setup_survey.cpp setup/sites.cpp setup/team.cpp volume/setup/volume_survey.cpp setup/wanted_layout.cpp ring/setup/wanted_rings.cpp)
+    setup/setup_survey.cpp sites/setup/sites.cpp setup/team.cpp volume/setup/volume_survey.cpp setup/wanted_layout.cpp ring/setup/wanted_rings.cpp)
 if(DISKHB_WITH_PACEMAKER)
 pkg_check_modules(pacemaker_api REQUIRED IMPORTED_TARGET
     pacemaker-cib pacemaker libxml-2.0)

@@ -25,7 +25,7 @@
 #include "plugin/ringd/config/node_list.hpp"
 #include "plugin/ringd/config/running_addresses.hpp"
 #include "plugin/ringd/control_protocol.hpp"
-#include "plugin/ringd/copy/copy_service.hpp"
+#include "plugin/sites/copy_service.hpp"
 #include "plugin/traffic/peers/peer_service.hpp"
 #include "plugin/traffic/reconciler.hpp"
 #include "plugin/traffic/relay/relay_service.hpp"

@@ -109,7 +109,7 @@ add_fuzz_targets(json_parsers EDITS 30000 DICTIONARY json.dict
     TARGETS watch_note team_message route_message copy_message control_request quorum_request
     SOURCES json_fuzz.cpp
     PARSERS diskhb/control/control_request.cpp plugin/daemon/control_reply.cpp plugin/host/daemon_status.cpp
-        plugin/quorumd/quorum_status.cpp plugin/ringd/copy/copy_message.cpp plugin/traffic/routes/route_message.cpp)
+        plugin/quorumd/quorum_status.cpp plugin/sites/copy_message.cpp plugin/traffic/routes/route_message.cpp)
 
 add_fuzz_targets(replay_parsers EDITS 30000
     TARGETS saved_decisions

@@ -16,7 +16,7 @@ set(single_threaded
     health/quorum_check_test.cpp volume/quorum_report_test.cpp
     cli/quorum/volume_change_test.cpp
     cli/report/report_test.cpp
-    cli/ring/copy_attributes_test.cpp
+    sites/copy_attributes_test.cpp
     volume/path_silence_test.cpp volume/slot_capture_test.cpp
     volume/slot_plan_test.cpp volume/slot_report_test.cpp
     control/record_test.cpp control/reply_test.cpp
@@ -55,8 +55,8 @@ set(single_threaded
     ringd/config/node_list_test.cpp traffic/route_config_test.cpp
     ringd/config/running_addresses_test.cpp
     sensor/running_settings_test.cpp paths/nodes_on_ring_test.cpp
-    paths/path_config_test.cpp config/volume_roles_test.cpp
-    ringd/copy/copy_message_test.cpp ringd/copy/copy_report_test.cpp
+    paths/path_config_test.cpp sites/volume_roles_test.cpp
+    sites/copy_message_test.cpp sites/copy_report_test.cpp
     paths/episode/episode_finder_test.cpp paths/episode/episode_list_test.cpp firewall/wish_test.cpp
     ring/change_log_test.cpp paths/loss_proof_test.cpp paths/path_report_test.cpp
     traffic/relay/proof_test.cpp
@@ -96,8 +96,8 @@ set(threaded
     quorumd/volume/volume_guard_test.cpp
     quorumd/vote/process_watch_test.cpp
     ringd/control_protocol_test.cpp
-    ringd/copy/copy_network_test.cpp ringd/copy/copy_runner_test.cpp
-    ringd/copy/copy_service_test.cpp
+    sites/copy_network_test.cpp sites/copy_runner_test.cpp
+    sites/copy_service_test.cpp
     ring/tunnel_test.cpp
     watch/event_hook_test.cpp watch/record_store_test.cpp)
 add_executable(unit_tests ${threaded})

@@ -8,7 +8,7 @@
 #include "plugin/config/host_list.hpp"
 #include "plugin/facts/quorum_survey.hpp"
 #include "plugin/setup/config_edit.hpp"
-#include "plugin/setup/sites.hpp"
+#include "plugin/sites/setup/sites.hpp"
 #include "plugin/volume/setup/volume_survey.hpp"
 
 namespace diskhb::cli::layout_tests {

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "plugin/ring/datagram_topic.hpp"
-#include "plugin/ringd/copy/copy_message.hpp"
+#include "plugin/sites/copy_message.hpp"
 #include "plugin/traffic/keys/route_config.hpp"
 #include "support/sim_random.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // When diskhbd starts, kills and restarts its copy command.
-#include "plugin/ringd/copy/copy_runner.hpp"
+#include "plugin/sites/copy_runner.hpp"
 
 #include <gtest/gtest.h>
 

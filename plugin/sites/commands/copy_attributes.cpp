@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/cli/ring/copy_attributes.hpp"
+#include "plugin/sites/commands/copy_attributes.hpp"
 
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/copy/copy_runner.hpp"
+#include "plugin/sites/copy_runner.hpp"
 
 #include <fmt/format.h>
 

@@ -16,7 +16,7 @@
 
 #include "plugin/config/ring_config.hpp"
 #include "plugin/host/child_process.hpp"
-#include "plugin/ringd/copy/copy_runner.hpp"
+#include "plugin/sites/copy_runner.hpp"
 
 namespace diskhb::ringd {
 

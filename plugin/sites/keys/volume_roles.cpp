@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/config/volume_roles.hpp"
+#include "plugin/sites/keys/volume_roles.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

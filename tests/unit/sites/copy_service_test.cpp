@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The copy services of two nodes. The test delivers each service's datagrams to the other service.
-#include "plugin/ringd/copy/copy_service.hpp"
+#include "plugin/sites/copy_service.hpp"
 
 #include <gtest/gtest.h>
 #include <spdlog/logger.h>

@@ -10,9 +10,9 @@
 #include "diskhb/copy.hpp"
 #include "diskhb/error.hpp"
 #include "plugin/cli/common/daemon_sockets.hpp"
-#include "plugin/cli/ring/copy_attributes.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/control/command_output.hpp"
+#include "plugin/sites/commands/copy_attributes.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "control/ring_status.hpp"
-#include "plugin/ringd/copy/copy_runner.hpp"
+#include "plugin/sites/copy_runner.hpp"
 
 namespace diskhb::ringd {
 

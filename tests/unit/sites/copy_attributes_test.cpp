@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The node attributes that ocf:diskhb:copy derives from the status of diskhb-copyd.
-#include "plugin/cli/ring/copy_attributes.hpp"
+#include "plugin/sites/commands/copy_attributes.hpp"
 
 #include <gtest/gtest.h>
 

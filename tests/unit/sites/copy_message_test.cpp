@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Copy requests from other nodes are decoded, or dropped if they are invalid.
-#include "plugin/ringd/copy/copy_message.hpp"
+#include "plugin/sites/copy_message.hpp"
 
 #include <gtest/gtest.h>
 

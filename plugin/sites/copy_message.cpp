@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/copy/copy_message.hpp"
+#include "plugin/sites/copy_message.hpp"
 
 #include <nlohmann/json.hpp>
 #include <string_view>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/copy/copy_network.hpp"
+#include "plugin/sites/copy_network.hpp"
 
 #include <fmt/format.h>
 

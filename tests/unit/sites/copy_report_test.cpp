@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // How diskhbd interprets the replies of diskhb-copyd, valid or not.
-#include "plugin/ringd/copy/copy_report.hpp"
+#include "plugin/sites/copy_report.hpp"
 
 #include <gtest/gtest.h>
 

@@ -12,7 +12,7 @@
 #include <string>
 
 #include "plugin/config/ring_config.hpp"
-#include "plugin/ringd/copy/copy_message.hpp"
+#include "plugin/sites/copy_message.hpp"
 
 namespace diskhb::ringd {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/copy/copy_service.hpp"
+#include "plugin/sites/copy_service.hpp"
 
 #include <fmt/format.h>
 #include <spdlog/logger.h>

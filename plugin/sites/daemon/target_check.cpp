@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/copyd/target_check.hpp"
+#include "plugin/sites/daemon/target_check.hpp"
 
 #include <fmt/format.h>
 

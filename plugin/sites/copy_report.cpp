@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/copy/copy_report.hpp"
+#include "plugin/sites/copy_report.hpp"
 
 #include <algorithm>
 

@@ -3,12 +3,12 @@
 // diskhb-copyd(8).
 #include <spdlog/logger.h>
 
-#include "plugin/copyd/copy_daemon.hpp"
-#include "plugin/copyd/target_check.hpp"
 #include "plugin/daemon/log_level.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/daemon/program.hpp"
 #include "plugin/daemon/startup_wait.hpp"
+#include "plugin/sites/daemon/copy_daemon.hpp"
+#include "plugin/sites/daemon/target_check.hpp"
 
 namespace {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/setup/sites.hpp"
+#include "plugin/sites/setup/sites.hpp"
 
 #include <algorithm>
 

@@ -21,10 +21,10 @@
 #include "plugin/config/ring_config.hpp"
 #include "plugin/daemon/control_server.hpp"
 #include "plugin/net/datagram_inbox.hpp"
-#include "plugin/ringd/copy/copy_command.hpp"
-#include "plugin/ringd/copy/copy_message.hpp"
-#include "plugin/ringd/copy/copy_network.hpp"
-#include "plugin/ringd/copy/copy_report.hpp"
+#include "plugin/sites/copy_command.hpp"
+#include "plugin/sites/copy_message.hpp"
+#include "plugin/sites/copy_network.hpp"
+#include "plugin/sites/copy_report.hpp"
 
 namespace diskhb::ringd {
 

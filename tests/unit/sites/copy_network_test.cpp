@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // UDP messages between three nodes, each with its own loopback address.
-#include "plugin/ringd/copy/copy_network.hpp"
+#include "plugin/sites/copy_network.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/copyd/copy_daemon.hpp"
+#include "plugin/sites/daemon/copy_daemon.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
