@@ -21,7 +21,7 @@ target_link_libraries(diskhb_cli PUBLIC diskhb_tools)
 # The largest targets come first, so that no processor idles at the end of the build.
 target_sources(diskhb_cli PRIVATE
     volume/commands/copy_lag.cpp cli/common/page_file.cpp cli/common/since_option.cpp
-    cli/quorum/quorum_status_text.cpp cli/quorum/volume_change.cpp cli/report/local_report.cpp
+    quorum/commands/quorum_status_text.cpp quorum/commands/volume_change.cpp cli/report/local_report.cpp
     cli/report/report_archive.cpp cli/report/saved_decisions.cpp cli/report/secret_filter.cpp
     sites/commands/copy_attributes.cpp cli/ring/metrics.cpp
     traffic/commands/peer_text.cpp traffic/commands/route_text.cpp cli/ring/top.cpp volume/commands/capture_file.cpp
@@ -30,7 +30,7 @@ target_sources(diskhb_cli PRIVATE
 add_executable(diskhb_command cli/main.cpp cli/verbs.cpp
     cli/cluster/check_verb.cpp cli/cluster/history_verb.cpp
     cli/cluster/drill_verb.cpp cli/cluster/setup_verb.cpp cli/cluster/verdict_verb.cpp cli/cluster/watch_verb.cpp
-    cli/quorum/override_verb.cpp cli/quorum/quorum_verb.cpp cli/report/report_verb.cpp sites/commands/copy_verb.cpp
+    quorum/commands/override_verb.cpp quorum/commands/quorum_verb.cpp cli/report/report_verb.cpp sites/commands/copy_verb.cpp
     cli/ring/maintenance_verb.cpp cli/ring/metrics_verb.cpp ring/commands/ping_verb.cpp cli/ring/status_verb.cpp
     cli/ring/top_verb.cpp volume/commands/capture_verb.cpp volume/commands/dump_verb.cpp volume/commands/format_verb.cpp
     volume/commands/info_verb.cpp volume/commands/measure_verb.cpp volume/commands/slot_verb.cpp)
@@ -84,28 +84,28 @@ target_link_libraries(diskhbd PRIVATE diskhb_ringd)
 install(TARGETS diskhbd DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
 
 add_library(diskhb_quorumd_lease STATIC
-    quorumd/lease/block_chain.cpp quorumd/lease/clock_witness.cpp quorumd/lease/former_grant.cpp quorumd/lease/lease.cpp
-    quorumd/lease/lease_features.cpp quorumd/lease/lease_policy.cpp quorumd/lease/lease_safety.cpp
-    quorumd/lease/neighbour.cpp quorumd/lease/neighbourhood.cpp quorumd/lease/own_blocks.cpp
-    quorumd/lease/own_grant.cpp quorumd/lease/poll_plan.cpp quorumd/lease/standing_vote.cpp
-    quorumd/lease/succession.cpp
-    quorumd/lease/table_reader.cpp quorumd/lease/volume_agreement.cpp quorumd/lease/volume_change.cpp
-    quorumd/lease/vote_right.cpp quorumd/lease/withdrawal.cpp
-    quorumd/volume/volume_claims.cpp quorumd/volume/volume_guard.cpp)
+    quorum/lease/block_chain.cpp quorum/lease/clock_witness.cpp quorum/lease/former_grant.cpp quorum/lease/lease.cpp
+    quorum/lease/lease_features.cpp quorum/lease/lease_policy.cpp quorum/lease/lease_safety.cpp
+    quorum/lease/neighbour.cpp quorum/lease/neighbourhood.cpp quorum/lease/own_blocks.cpp
+    quorum/lease/own_grant.cpp quorum/lease/poll_plan.cpp quorum/lease/standing_vote.cpp
+    quorum/lease/succession.cpp
+    quorum/lease/table_reader.cpp quorum/lease/volume_agreement.cpp quorum/lease/volume_change.cpp
+    quorum/lease/vote_right.cpp quorum/lease/withdrawal.cpp
+    quorum/volume/volume_claims.cpp quorum/volume/volume_guard.cpp)
 target_include_directories(diskhb_quorumd_lease PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(diskhb_quorumd_lease PUBLIC diskhb_internal)
 
-target_sources(diskhb_common PRIVATE quorumd/quorum_log.cpp quorumd/quorum_status.cpp)
+target_sources(diskhb_common PRIVATE quorum/quorum_log.cpp quorum/quorum_status.cpp)
 
 add_library(diskhb_quorumd STATIC
-    quorumd/heuristics.cpp quorumd/quorum_daemon.cpp quorumd/quorum_daemon_override.cpp quorumd/quorum_daemon_reload.cpp
-    quorumd/volume_check.cpp quorumd/volume/state_file.cpp
-    quorumd/volume/disk_thread.cpp quorumd/volume/disk_volume.cpp quorumd/volume/grant_memory.cpp quorumd/volume/mismatch_file.cpp
-    quorumd/vote/process_watch.cpp quorumd/vote/settings_watch.cpp quorumd/vote/vote_session.cpp quorumd/vote/vote_thread.cpp
-    quorumd/vote/word_exchange.cpp)
+    quorum/heuristics.cpp quorum/quorum_daemon.cpp quorum/quorum_daemon_override.cpp quorum/quorum_daemon_reload.cpp
+    quorum/volume_check.cpp quorum/volume/state_file.cpp
+    quorum/volume/disk_thread.cpp quorum/volume/disk_volume.cpp quorum/volume/grant_memory.cpp quorum/volume/mismatch_file.cpp
+    quorum/vote/process_watch.cpp quorum/vote/settings_watch.cpp quorum/vote/vote_session.cpp quorum/vote/vote_thread.cpp
+    quorum/vote/word_exchange.cpp)
 target_link_libraries(diskhb_quorumd PUBLIC diskhb_common)
 
-add_executable(diskhb-quorumd quorumd/main.cpp)
+add_executable(diskhb-quorumd quorum/main.cpp)
 target_link_libraries(diskhb-quorumd PRIVATE diskhb_quorumd)
 install(TARGETS diskhb-quorumd DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
 add_library(diskhb_copyd STATIC sites/daemon/copy_daemon.cpp sites/daemon/target_check.cpp)
@@ -137,8 +137,8 @@ target_sources(diskhb_common PRIVATE
     corosync/cfg.cpp corosync/cmap.cpp corosync/connection.cpp corosync/cpg.cpp corosync/cs_error.cpp corosync/link_states.cpp corosync/node_paths.cpp corosync/quorum.cpp
     corosync/votequorum.cpp corosync/maintenance_group.cpp corosync/held_requests.cpp corosync/process_id.cpp)
 target_sources(diskhb_common PRIVATE
-    config/cluster_config.cpp config/host_config.cpp config/host_list.cpp paths/keys/path_config.cpp traffic/keys/peer_config.cpp config/quorum_config.cpp
-    config/quorum_rules.cpp config/ring_config.cpp traffic/keys/route_config.cpp config/sbd_settings.cpp config/settings.cpp
+    config/cluster_config.cpp config/host_config.cpp config/host_list.cpp paths/keys/path_config.cpp traffic/keys/peer_config.cpp quorum/keys/quorum_config.cpp
+    quorum/keys/quorum_rules.cpp config/ring_config.cpp traffic/keys/route_config.cpp quorum/keys/sbd_settings.cpp config/settings.cpp
     config/toml_section.cpp ring/keys/tuning_config.cpp sites/keys/volume_roles.cpp)
 target_sources(diskhb_common PRIVATE
     host/address_conflict.cpp host/child_process.cpp host/corosync_answer.cpp host/drill_mark.cpp host/file.cpp firewall/firewall_reader.cpp
@@ -154,10 +154,10 @@ target_sources(diskhb_common PRIVATE
 target_sources(diskhb_tools PRIVATE
     text/chart.cpp text/json_output.cpp text/page.cpp text/path_text.cpp text/reply_text.cpp text/table.cpp text/text.cpp)
 target_sources(diskhb_tools PRIVATE
-    volume/tools/device_facts.cpp volume/tools/live_nodes.cpp volume/quorum_report.cpp volume/tools/slot_change.cpp volume/tools/slot_plan.cpp volume/tools/slot_report.cpp
+    volume/tools/device_facts.cpp volume/tools/live_nodes.cpp quorum/facts/quorum_report.cpp volume/tools/slot_change.cpp volume/tools/slot_plan.cpp volume/tools/slot_report.cpp
     volume/tools/unknown_data.cpp volume/tools/volume_access.cpp volume/tools/volume_meter.cpp volume/tools/volume_text.cpp)
 target_sources(diskhb_common PRIVATE volume/device_identity.cpp)
-target_sources(diskhb_quorumd_lease PRIVATE rules/majority.cpp rules/node_slots.cpp rules/partition.cpp rules/timing.cpp rules/volume_relation.cpp)
+target_sources(diskhb_quorumd_lease PRIVATE quorum/lease/majority.cpp quorum/lease/node_slots.cpp quorum/lease/partition.cpp quorum/lease/timing.cpp quorum/lease/volume_relation.cpp)
 target_sources(diskhb_ringd_choice PRIVATE
     notes/network_view.cpp rules/outage_cleanup.cpp notes/path_view.cpp rules/standby_policy.cpp)
 target_sources(diskhb_tools PRIVATE rules/action_episodes.cpp rules/agent_values.cpp rules/attribute_policy.cpp)
@@ -170,7 +170,7 @@ target_sources(diskhb_cli PRIVATE
 target_sources(diskhb_cli PRIVATE
     health/cib.cpp health/cluster_check.cpp health/cluster_picture.cpp health/dlm_check.cpp health/drill_check.cpp
     health/faults.cpp health/findings.cpp health/maintenance_check.cpp
-    health/network_needs.cpp health/host_protection.cpp health/layout.cpp health/layout_gaps.cpp health/protection.cpp health/quorum_check.cpp health/quorum_waits.cpp traffic/relay/findings/relay_firewall.cpp
+    health/network_needs.cpp health/host_protection.cpp health/layout.cpp health/layout_gaps.cpp health/protection.cpp quorum/findings/quorum_check.cpp quorum/findings/quorum_waits.cpp traffic/relay/findings/relay_firewall.cpp
     health/reboot_check.cpp volume/findings/seal_check.cpp health/service_check.cpp health/settings_check.cpp health/setup_check.cpp health/stonith_check.cpp health/verdict.cpp
     health/warnings.cpp health/watchdog_check.cpp)
 target_sources(diskhb_tools PRIVATE
@@ -178,7 +178,7 @@ target_sources(diskhb_tools PRIVATE
 target_sources(diskhb_cli PRIVATE group/cluster_session.cpp group/cluster_status.cpp group/group_agent.cpp group/own_record.cpp
     group/record_exchange.cpp)
 target_sources(diskhb_cli PRIVATE
-    facts/cluster_survey.cpp facts/network_users.cpp facts/node_survey.cpp facts/quorum_survey.cpp facts/service_survey.cpp
+    facts/cluster_survey.cpp facts/network_users.cpp facts/node_survey.cpp quorum/facts/quorum_survey.cpp facts/service_survey.cpp
     facts/protection_survey.cpp traffic/relay/facts/relay_survey.cpp facts/start_survey.cpp)
 target_sources(diskhb_tools PRIVATE watch/alarm_gate.cpp watch/event_hook.cpp)
 target_sources(diskhb_cli PRIVATE watch/action_event.cpp watch/level_server.cpp watch/record_keeper.cpp watch/record_store.cpp watch/watcher.cpp)
@@ -189,7 +189,7 @@ target_sources(diskhb_cli PRIVATE
     setup/former_name.cpp ring/setup/former_rings.cpp
     setup/growth.cpp setup/job_process.cpp setup/node_supply.cpp setup/plan_facts.cpp setup/plan_obstacles.cpp setup/plan_words.cpp
     setup/planned_conf.cpp setup/planned_config.cpp traffic/relay/setup/relay_plan.cpp ring/setup/ring_place.cpp setup/service_plan.cpp setup/setup_job.cpp
-    setup/setup_plan.cpp setup/setup_quorum.cpp setup/setup_requirements.cpp volume/setup/setup_slots.cpp setup/setup_steps.cpp
+    setup/setup_plan.cpp quorum/setup/setup_quorum.cpp setup/setup_requirements.cpp volume/setup/setup_slots.cpp setup/setup_steps.cpp
     setup/setup_survey.cpp sites/setup/sites.cpp setup/team.cpp volume/setup/volume_survey.cpp setup/wanted_layout.cpp ring/setup/wanted_rings.cpp)
 if(DISKHB_WITH_PACEMAKER)
 pkg_check_modules(pacemaker_api REQUIRED IMPORTED_TARGET

@@ -2,10 +2,10 @@
 #include "plugin/facts/cluster_survey.hpp"
 
 #include "plugin/config/host_list.hpp"
-#include "plugin/config/quorum_config.hpp"
 #include "plugin/group/cluster_status.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/daemon_status.hpp"
+#include "plugin/quorum/keys/quorum_config.hpp"
 
 namespace diskhb::cli {
 

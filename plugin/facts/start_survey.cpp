@@ -7,12 +7,12 @@
 #include <filesystem>
 
 #include "device/same_place.hpp"
-#include "plugin/config/quorum_config.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
-#include "plugin/facts/quorum_survey.hpp"
 #include "plugin/host/address_conflict.hpp"
 #include "plugin/host/units.hpp"
+#include "plugin/quorum/facts/quorum_survey.hpp"
+#include "plugin/quorum/keys/quorum_config.hpp"
 #include "plugin/volume/volume_check.hpp"
 
 namespace diskhb::cli {

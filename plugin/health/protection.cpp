@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "plugin/health/quorum_waits.hpp"
+#include "plugin/quorum/findings/quorum_waits.hpp"
 #include "plugin/text/table.hpp"
 #include "plugin/text/text.hpp"
 

@@ -5,7 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "plugin/config/cluster_config.hpp"
-#include "plugin/config/quorum_config.hpp"
+#include "plugin/quorum/keys/quorum_config.hpp"
 
 namespace diskhb::health {
 namespace {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "plugin/config/sbd_settings.hpp"
+#include "plugin/quorum/keys/sbd_settings.hpp"
 
 namespace diskhb::model {
 namespace {

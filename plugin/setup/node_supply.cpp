@@ -11,7 +11,7 @@
 #include "plugin/group/group_agent.hpp"
 #include "plugin/host/remote.hpp"
 #include "plugin/host/service_account.hpp"
-#include "plugin/setup/setup_quorum.hpp"
+#include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/volume/tools/key_maker.hpp"
 #include "plugin/volume/tools/volume_access.hpp"
 

@@ -11,8 +11,8 @@
 #include "plugin/facts/node_survey.hpp"
 #include "plugin/firewall/firewall.hpp"
 #include "plugin/health/layout_gaps.hpp"
-#include "plugin/health/quorum_check.hpp"
 #include "plugin/net/network_use.hpp"
+#include "plugin/quorum/findings/quorum_check.hpp"
 #include "plugin/setup/conf_edit.hpp"
 #include "plugin/traffic/relay/findings/relay_interface.hpp"
 

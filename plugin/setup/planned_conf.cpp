@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 
 #include "plugin/health/drill_check.hpp"
+#include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/ring/setup/ring_place.hpp"
 #include "plugin/setup/growth.hpp"
-#include "plugin/setup/setup_quorum.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -12,10 +12,10 @@
 #include "plugin/host/pacemaker_answer.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/units.hpp"
+#include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/setup/agent_removal.hpp"
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/service_plan.hpp"
-#include "plugin/setup/setup_quorum.hpp"
 #include "plugin/setup/wanted_layout.hpp"
 
 namespace diskhb::cli {

@@ -6,8 +6,8 @@
 #include "plugin/health/cib.hpp"
 #include "plugin/health/service_check.hpp"
 #include "plugin/paths/keys/path_rules.hpp"
+#include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/ring/setup/ring_place.hpp"
-#include "plugin/setup/setup_quorum.hpp"
 
 namespace diskhb::cli {
 namespace {

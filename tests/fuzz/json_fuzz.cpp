@@ -9,7 +9,7 @@
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/json_message.hpp"
 #include "plugin/host/daemon_status.hpp"
-#include "plugin/quorumd/quorum_status.hpp"
+#include "plugin/quorum/quorum_status.hpp"
 #include "plugin/ring/datagram_topic.hpp"
 #include "plugin/setup/team.hpp"
 #include "plugin/sites/copy_message.hpp"

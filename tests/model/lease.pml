@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-/* Spin model of the quorum lease (diskhb/doc/design/quorum.md, plugin/quorumd/lease/). It verifies that
+/* Spin model of the quorum lease (diskhb/doc/design/quorum.md, plugin/quorum/lease/). It verifies that
  * two rings that need the vote never have it at the same instant, whatever is slow, stalls, crashes,
  * is lost, torn or stale, and whichever node starts a ballot at any time.
  *

@@ -13,8 +13,8 @@ set(single_threaded
     setup/plan_property_test.cpp setup/conf_edit_test.cpp health/host_protection_test.cpp health/protection_test.cpp
     volume/copy_lag_test.cpp cli/common/since_option_test.cpp text/text_test.cpp health/verdict_test.cpp
     text/version_text_test.cpp
-    health/quorum_check_test.cpp volume/quorum_report_test.cpp
-    cli/quorum/volume_change_test.cpp
+    quorum/quorum_check_test.cpp quorum/quorum_report_test.cpp
+    quorum/volume_change_test.cpp
     cli/report/report_test.cpp
     sites/copy_attributes_test.cpp
     volume/path_silence_test.cpp volume/slot_capture_test.cpp
@@ -39,18 +39,18 @@ set(single_threaded
     net/host_tables_test.cpp sensor/reading_plan_test.cpp
     pacemaker/action_episodes_test.cpp pacemaker/agents_test.cpp pacemaker/attribute_policy_test.cpp
     pacemaker/history_test.cpp pacemaker/nodes_test.cpp pacemaker/standby_policy_test.cpp
-    quorumd/quorum_status_test.cpp
-    config/quorum_config_test.cpp
-    quorumd/lease/lease_change_conflict_test.cpp quorumd/lease/lease_change_test.cpp
-    quorumd/lease/lease_clock_test.cpp quorumd/lease/lease_former_test.cpp
-    quorumd/lease/lease_promise_test.cpp quorumd/lease/lease_safety_test.cpp
-    quorumd/lease/lease_times_test.cpp quorumd/lease/lease_volumes_test.cpp
-    quorumd/lease/lease_repair_test.cpp quorumd/lease/lease_survivor_test.cpp
-    quorumd/lease/neighbourhood_test.cpp quorumd/lease/node_slots_test.cpp
-    quorumd/lease/succession_test.cpp quorumd/lease/timing_test.cpp
-    quorumd/lease/poll_plan_test.cpp quorumd/lease/timeouts_doc_test.cpp
-    quorumd/lease/volume_agreement_test.cpp quorumd/lease/withdrawal_test.cpp
-    quorumd/volume/mismatch_file_test.cpp quorumd/vote/word_exchange_test.cpp
+    quorum/quorum_status_test.cpp
+    quorum/quorum_config_test.cpp
+    quorum/lease/lease_change_conflict_test.cpp quorum/lease/lease_change_test.cpp
+    quorum/lease/lease_clock_test.cpp quorum/lease/lease_former_test.cpp
+    quorum/lease/lease_promise_test.cpp quorum/lease/lease_safety_test.cpp
+    quorum/lease/lease_times_test.cpp quorum/lease/lease_volumes_test.cpp
+    quorum/lease/lease_repair_test.cpp quorum/lease/lease_survivor_test.cpp
+    quorum/lease/neighbourhood_test.cpp quorum/lease/node_slots_test.cpp
+    quorum/lease/succession_test.cpp quorum/lease/timing_test.cpp
+    quorum/lease/poll_plan_test.cpp quorum/lease/timeouts_doc_test.cpp
+    quorum/lease/volume_agreement_test.cpp quorum/lease/withdrawal_test.cpp
+    quorum/volume/mismatch_file_test.cpp quorum/vote/word_exchange_test.cpp
     ringd/config/address_conflict_test.cpp config/ring_config_test.cpp
     ringd/config/node_list_test.cpp traffic/route_config_test.cpp
     ringd/config/running_addresses_test.cpp
@@ -91,10 +91,10 @@ set(threaded
     ${threaded_engine}
     log/beat_log_test.cpp
     net/datagram_inbox_test.cpp net/netlink_thread_test.cpp sensor/host_reader_test.cpp
-    quorumd/heuristics_test.cpp
-    volume/device_identity_test.cpp quorumd/volume/disk_thread_test.cpp
-    quorumd/volume/volume_guard_test.cpp
-    quorumd/vote/process_watch_test.cpp
+    quorum/heuristics_test.cpp
+    volume/device_identity_test.cpp quorum/volume/disk_thread_test.cpp
+    quorum/volume/volume_guard_test.cpp
+    quorum/vote/process_watch_test.cpp
     ringd/control_protocol_test.cpp
     sites/copy_network_test.cpp sites/copy_runner_test.cpp
     sites/copy_service_test.cpp
@@ -112,7 +112,7 @@ foreach(source ${single_threaded})
         set(group library)
     elseif(group IN_LIST command_folders)
         set(group command)
-    elseif(NOT group STREQUAL quorumd AND NOT group STREQUAL engine)
+    elseif(NOT group STREQUAL quorum AND NOT group STREQUAL engine)
         set(group others)
     endif()
     set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
@@ -160,7 +160,7 @@ endif()
 # A separate program, since a process that has read a key can no longer be traced or dumped.
 add_executable(seal_tests device/key_file_test.cpp engine/node_seal_test.cpp
     engine/receiver_seal_test.cpp format/seal_test.cpp log/peer_reader_seal_test.cpp
-    quorumd/lease/lease_seal_test.cpp)
+    quorum/lease/lease_seal_test.cpp)
 target_link_libraries(seal_tests PRIVATE diskhb_test_support diskhb_quorumd_lease
     GTest::gtest GTest::gmock GTest::gtest_main)
 use_headers(diskhb_test_headers seal_tests)

@@ -4,7 +4,7 @@ from sandbox import LabError
 from volume import Volume
 
 # Timings of the lab, in ms; they are short, to keep the scenarios short. The first two are set in
-# corosync.conf, the others are named as in plugin/rules/timing.hpp. An empty dict as
+# corosync.conf, the others are named as in plugin/quorum/lease/timing.hpp. An empty dict as
 # `timings` selects the defaults of the programs.
 TIMINGS = {
     "timeout": 2000,

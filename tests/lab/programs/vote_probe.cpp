@@ -25,8 +25,8 @@
 #include <string>
 
 #include "plugin/corosync/quorum.hpp"
-#include "plugin/quorumd/quorum_status.hpp"
-#include "plugin/quorumd/vote/vote_thread.hpp"
+#include "plugin/quorum/quorum_status.hpp"
+#include "plugin/quorum/vote/vote_thread.hpp"
 
 namespace lab {
 namespace {

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Tests the part of diskhb-quorumd that talks to Corosync (plugin/quorumd/vote/vote_thread.hpp)
+"""Tests the part of diskhb-quorumd that talks to Corosync (plugin/quorum/vote/vote_thread.hpp)
 with a real Corosync: vote_probe.cpp takes the place of the lease.
 
 Two nodes, and a device with one vote: a node on its own is quorate if and only if its device votes.

@@ -15,10 +15,10 @@
 #include <vector>
 
 #include "node_clock.hpp"
-#include "plugin/quorumd/lease/lease.hpp"
-#include "plugin/quorumd/lease/poll_plan.hpp"
-#include "plugin/quorumd/lease/withdrawal.hpp"
-#include "plugin/quorumd/volume/volume_guard.hpp"
+#include "plugin/quorum/lease/lease.hpp"
+#include "plugin/quorum/lease/poll_plan.hpp"
+#include "plugin/quorum/lease/withdrawal.hpp"
+#include "plugin/quorum/volume/volume_guard.hpp"
 #include "support/sealed_volume.hpp"
 #include "support/sim_device.hpp"
 #include "support/sim_intruder.hpp"

@@ -18,7 +18,7 @@
 #include <utility>
 
 #include "node_clock.hpp"
-#include "plugin/quorumd/lease/lease.hpp"
+#include "plugin/quorum/lease/lease.hpp"
 
 namespace diskhb::quorum_sim {
 

@@ -16,7 +16,7 @@
 #include "plugin/corosync/connection.hpp"
 #include "plugin/corosync/quorum.hpp"
 #include "plugin/corosync/votequorum.hpp"
-#include "plugin/quorumd/vote/vote_thread.hpp"
+#include "plugin/quorum/vote/vote_thread.hpp"
 
 namespace diskhb::corosync_library_tests {
 namespace {

@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
-#include "plugin/config/quorum_config.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/host/daemon_status.hpp"
+#include "plugin/quorum/keys/quorum_config.hpp"
 #include "plugin/ringd/config/node_list.hpp"
 
 namespace diskhb::health::settings_check_tests {

@@ -8,9 +8,9 @@
 #include <random>
 
 #include "diskhb/error.hpp"
-#include "plugin/cli/quorum/quorum_status_text.hpp"
 #include "plugin/health/cluster_check.hpp"
 #include "plugin/health/setup_check.hpp"
+#include "plugin/quorum/commands/quorum_status_text.hpp"
 
 namespace diskhb::cli::verdict_tests {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "plan_fixture.hpp"
 #include "plugin/config/host_list.hpp"
-#include "plugin/facts/quorum_survey.hpp"
+#include "plugin/quorum/facts/quorum_survey.hpp"
 #include "plugin/setup/config_edit.hpp"
 #include "plugin/sites/setup/sites.hpp"
 #include "plugin/volume/setup/volume_survey.hpp"

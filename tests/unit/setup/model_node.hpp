@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 
 #include "plan_fixture.hpp"
-#include "plugin/config/quorum_config.hpp"
 #include "plugin/host/units.hpp"
+#include "plugin/quorum/keys/quorum_config.hpp"
 
 namespace diskhb::cli {
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The timeouts that `diskhb setup --quorum` writes.
-#include "plugin/setup/setup_quorum.hpp"
+#include "plugin/quorum/setup/setup_quorum.hpp"
 
 #include <fmt/core.h>
 #include <gtest/gtest.h>
 
 #include "plan_fixture.hpp"
-#include "plugin/config/sbd_settings.hpp"
-#include "plugin/rules/timing.hpp"
+#include "plugin/quorum/keys/sbd_settings.hpp"
+#include "plugin/quorum/lease/timing.hpp"
 
 namespace diskhb::cli::setup_quorum_tests {
 namespace {
