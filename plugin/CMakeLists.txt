@@ -145,8 +145,8 @@ target_sources(diskhb_common PRIVATE
     host/network_record.cpp volume/path_silence.cpp firewall/peer_obstacles.cpp host/programs.cpp volume/relay_scope.cpp host/service_account.cpp
     volume/volume_check.cpp)
 target_sources(diskhb_tools PRIVATE
-    host/daemon_status.cpp host/dlm.cpp volume/tools/key_maker.cpp host/last_drill.cpp host/pacemaker_answer.cpp
-    host/pacemaker_health.cpp host/record_file.cpp host/remote.cpp host/state_file.cpp)
+    host/daemon_status.cpp host/dlm.cpp volume/tools/key_maker.cpp host/last_drill.cpp pacemaker/facts/pacemaker_answer.cpp
+    pacemaker/facts/pacemaker_health.cpp host/record_file.cpp host/remote.cpp host/state_file.cpp)
 target_compile_definitions(diskhb_tools PUBLIC DISKHB_LIBEXEC_DIR="${DISKHB_LIBEXEC_DIR}")
 target_sources(diskhb_common PRIVATE
     daemon/control_call.cpp daemon/control_reply.cpp daemon/control_server.cpp daemon/log_level.cpp daemon/main_loop.cpp
@@ -159,44 +159,44 @@ target_sources(diskhb_tools PRIVATE
 target_sources(diskhb_common PRIVATE volume/device_identity.cpp)
 target_sources(diskhb_quorumd_lease PRIVATE quorum/lease/majority.cpp quorum/lease/node_slots.cpp quorum/lease/partition.cpp quorum/lease/timing.cpp quorum/lease/volume_relation.cpp)
 target_sources(diskhb_ringd_choice PRIVATE
-    notes/network_view.cpp rules/outage_cleanup.cpp notes/path_view.cpp rules/standby_policy.cpp)
-target_sources(diskhb_tools PRIVATE rules/action_episodes.cpp rules/agent_values.cpp rules/attribute_policy.cpp)
+    notes/network_view.cpp pacemaker/policy/outage_cleanup.cpp notes/path_view.cpp pacemaker/policy/standby_policy.cpp)
+target_sources(diskhb_tools PRIVATE pacemaker/policy/action_episodes.cpp pacemaker/policy/agent_values.cpp pacemaker/policy/attribute_policy.cpp)
 target_sources(diskhb_common PRIVATE firewall/firewall.cpp firewall/firewall_rule.cpp)
 target_sources(diskhb_tools PRIVATE model/episode_book.cpp model/event_text.cpp model/group_message.cpp model/interconnect.cpp
-    model/pacemaker_agents.cpp
-    model/pacemaker_fencing.cpp model/pacemaker_nodes.cpp model/pacemaker_resources.cpp model/stop_timeouts.cpp volume/storage_facts.cpp model/xml.cpp)
+    pacemaker/cib/pacemaker_agents.cpp
+    pacemaker/cib/pacemaker_fencing.cpp pacemaker/cib/pacemaker_nodes.cpp pacemaker/cib/pacemaker_resources.cpp pacemaker/cib/stop_timeouts.cpp volume/storage_facts.cpp pacemaker/cib/xml.cpp)
 target_sources(diskhb_cli PRIVATE
     history/grouping.cpp history/history_text.cpp history/merge.cpp history/outage_story.cpp history/outages.cpp history/present.cpp history/topics.cpp history/words.cpp)
 target_sources(diskhb_cli PRIVATE
-    health/cib.cpp health/cluster_check.cpp health/cluster_picture.cpp health/dlm_check.cpp health/drill_check.cpp
+    pacemaker/findings/cib.cpp health/cluster_check.cpp health/cluster_picture.cpp health/dlm_check.cpp health/drill_check.cpp
     health/faults.cpp health/findings.cpp health/maintenance_check.cpp
     health/network_needs.cpp health/host_protection.cpp health/layout.cpp health/layout_gaps.cpp health/protection.cpp quorum/findings/quorum_check.cpp quorum/findings/quorum_waits.cpp traffic/relay/findings/relay_firewall.cpp
-    health/reboot_check.cpp volume/findings/seal_check.cpp health/service_check.cpp health/settings_check.cpp health/setup_check.cpp health/stonith_check.cpp health/verdict.cpp
+    health/reboot_check.cpp volume/findings/seal_check.cpp pacemaker/findings/service_check.cpp health/settings_check.cpp health/setup_check.cpp pacemaker/findings/stonith_check.cpp health/verdict.cpp
     health/warnings.cpp health/watchdog_check.cpp)
 target_sources(diskhb_tools PRIVATE
     group/corosync_client.cpp group/cut_guard.cpp group/drill_participant.cpp group/network_cut.cpp group/stream_record.cpp group/tcp_streams.cpp)
 target_sources(diskhb_cli PRIVATE group/cluster_session.cpp group/cluster_status.cpp group/group_agent.cpp group/own_record.cpp
     group/record_exchange.cpp)
 target_sources(diskhb_cli PRIVATE
-    facts/cluster_survey.cpp facts/network_users.cpp facts/node_survey.cpp quorum/facts/quorum_survey.cpp facts/service_survey.cpp
+    facts/cluster_survey.cpp facts/network_users.cpp facts/node_survey.cpp quorum/facts/quorum_survey.cpp pacemaker/facts/service_survey.cpp
     facts/protection_survey.cpp traffic/relay/facts/relay_survey.cpp facts/start_survey.cpp)
 target_sources(diskhb_tools PRIVATE watch/alarm_gate.cpp watch/event_hook.cpp)
 target_sources(diskhb_cli PRIVATE watch/action_event.cpp watch/level_server.cpp watch/record_keeper.cpp watch/record_store.cpp watch/watcher.cpp)
 target_sources(diskhb_tools PRIVATE drill/drill_page.cpp drill/drill_script.cpp drill/drill_text.cpp drill/drill_trace.cpp)
 target_sources(diskhb_cli PRIVATE drill/drill_run.cpp)
 target_sources(diskhb_cli PRIVATE
-    setup/agent_removal.cpp setup/conf_agreement.cpp setup/conf_edit.cpp setup/conf_steps.cpp setup/config_edit.cpp firewall/setup/firewall_plan.cpp
+    pacemaker/setup/agent_removal.cpp setup/conf_agreement.cpp setup/conf_edit.cpp setup/conf_steps.cpp setup/config_edit.cpp firewall/setup/firewall_plan.cpp
     setup/former_name.cpp ring/setup/former_rings.cpp
     setup/growth.cpp setup/job_process.cpp setup/node_supply.cpp setup/plan_facts.cpp setup/plan_obstacles.cpp setup/plan_words.cpp
-    setup/planned_conf.cpp setup/planned_config.cpp traffic/relay/setup/relay_plan.cpp ring/setup/ring_place.cpp setup/service_plan.cpp setup/setup_job.cpp
+    setup/planned_conf.cpp setup/planned_config.cpp traffic/relay/setup/relay_plan.cpp ring/setup/ring_place.cpp pacemaker/setup/service_plan.cpp setup/setup_job.cpp
     setup/setup_plan.cpp quorum/setup/setup_quorum.cpp setup/setup_requirements.cpp volume/setup/setup_slots.cpp setup/setup_steps.cpp
     setup/setup_survey.cpp sites/setup/sites.cpp setup/team.cpp volume/setup/volume_survey.cpp setup/wanted_layout.cpp ring/setup/wanted_rings.cpp)
 if(DISKHB_WITH_PACEMAKER)
 pkg_check_modules(pacemaker_api REQUIRED IMPORTED_TARGET
     pacemaker-cib pacemaker libxml-2.0)
 
-add_executable(diskhb-pacemaker-state pacemaker/pacemaker_state.cpp)
-each_by_itself(pacemaker/pacemaker_state.cpp)
+add_executable(diskhb-pacemaker-state pacemaker/unit/pacemaker_state.cpp)
+each_by_itself(pacemaker/unit/pacemaker_state.cpp)
 set_target_properties(diskhb-pacemaker-state PROPERTIES OUTPUT_NAME pacemaker-state)
 target_include_directories(diskhb-pacemaker-state PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/diskhb)
 target_link_libraries(diskhb-pacemaker-state PRIVATE
@@ -208,12 +208,12 @@ install(TARGETS diskhb-pacemaker-state DESTINATION ${DISKHB_LIBEXEC_DIR}
 
 pkg_check_modules(glib REQUIRED IMPORTED_TARGET glib-2.0)
 pkg_check_modules(pacemaker_fencing REQUIRED IMPORTED_TARGET pacemaker-fencing)
-add_executable(diskhb-standby pacemaker/action_reporter.cpp pacemaker/address_sweeper.cpp pacemaker/agent_files.cpp pacemaker/attribute_writer.cpp
-    pacemaker/cib_connection.cpp pacemaker/diskhbd_link.cpp pacemaker/episode_sender.cpp pacemaker/fencer_connection.cpp pacemaker/fencing_reader.cpp
-    pacemaker/former_keeper.cpp pacemaker/idle_question.cpp pacemaker/pacemaker_view.cpp pacemaker/result_cleaner.cpp
-    pacemaker/standby_keeper.cpp pacemaker/standby_main.cpp pacemaker/transition_delay.cpp pacemaker/unit_memory.cpp)
-each_by_itself(pacemaker/cib_connection.cpp pacemaker/fencer_connection.cpp)
-set_source_files_properties(pacemaker/cib_connection.cpp pacemaker/fencer_connection.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+add_executable(diskhb-standby pacemaker/unit/action_reporter.cpp pacemaker/unit/address_sweeper.cpp pacemaker/unit/agent_files.cpp pacemaker/unit/attribute_writer.cpp
+    pacemaker/unit/cib_connection.cpp pacemaker/unit/diskhbd_link.cpp pacemaker/unit/episode_sender.cpp pacemaker/unit/fencer_connection.cpp pacemaker/unit/fencing_reader.cpp
+    pacemaker/unit/former_keeper.cpp pacemaker/unit/idle_question.cpp pacemaker/unit/pacemaker_view.cpp pacemaker/unit/result_cleaner.cpp
+    pacemaker/unit/standby_keeper.cpp pacemaker/unit/standby_main.cpp pacemaker/unit/transition_delay.cpp pacemaker/unit/unit_memory.cpp)
+each_by_itself(pacemaker/unit/cib_connection.cpp pacemaker/unit/fencer_connection.cpp)
+set_source_files_properties(pacemaker/unit/cib_connection.cpp pacemaker/unit/fencer_connection.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 target_include_directories(diskhb-standby PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/diskhb)
 target_link_libraries(diskhb-standby PRIVATE diskhb_tools PkgConfig::pacemaker_api
     PkgConfig::pacemaker_fencing PkgConfig::glib)

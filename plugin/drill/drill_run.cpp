@@ -15,7 +15,7 @@
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/daemon_status.hpp"
 #include "plugin/host/last_drill.hpp"
-#include "plugin/host/pacemaker_health.hpp"
+#include "plugin/pacemaker/facts/pacemaker_health.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/path_text.hpp"
 #include "plugin/text/text.hpp"

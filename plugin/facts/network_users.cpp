@@ -14,8 +14,8 @@
 #include "base/content_of.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/host/dlm.hpp"
-#include "plugin/model/xml.hpp"
 #include "plugin/net/netlink.hpp"
+#include "plugin/pacemaker/cib/xml.hpp"
 #include "plugin/volume/path_silence.hpp"
 
 namespace diskhb::cli {

@@ -7,7 +7,7 @@
 
 #include "plugin/health/findings.hpp"
 #include "plugin/health/settings_check.hpp"
-#include "plugin/health/stonith_check.hpp"
+#include "plugin/pacemaker/findings/stonith_check.hpp"
 #include "plugin/text/text.hpp"
 
 namespace diskhb::cli {

@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "plugin/health/cib.hpp"
-#include "plugin/model/stop_timeouts.hpp"
+#include "plugin/pacemaker/cib/stop_timeouts.hpp"
+#include "plugin/pacemaker/findings/cib.hpp"
 
 namespace diskhb::health {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "plugin/health/cib.hpp"
 #include "plugin/host/programs.hpp"
+#include "plugin/pacemaker/findings/cib.hpp"
 #include "plugin/volume/tools/slot_plan.hpp"
 
 namespace diskhb::cli {

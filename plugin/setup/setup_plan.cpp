@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "device/same_place.hpp"
+#include "plugin/pacemaker/setup/service_plan.hpp"
 #include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/ring/setup/former_rings.hpp"
 #include "plugin/ring/setup/ring_place.hpp"
@@ -13,7 +14,6 @@
 #include "plugin/setup/plan_words.hpp"
 #include "plugin/setup/planned_conf.hpp"
 #include "plugin/setup/planned_config.hpp"
-#include "plugin/setup/service_plan.hpp"
 #include "plugin/setup/setup_steps.hpp"
 #include "plugin/setup/wanted_layout.hpp"
 

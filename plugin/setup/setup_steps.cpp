@@ -7,15 +7,15 @@
 #include <filesystem>
 
 #include "plugin/daemon/maintenance.hpp"
-#include "plugin/health/cib.hpp"
 #include "plugin/host/network_record.hpp"
-#include "plugin/host/pacemaker_answer.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/units.hpp"
+#include "plugin/pacemaker/facts/pacemaker_answer.hpp"
+#include "plugin/pacemaker/findings/cib.hpp"
+#include "plugin/pacemaker/setup/agent_removal.hpp"
+#include "plugin/pacemaker/setup/service_plan.hpp"
 #include "plugin/quorum/setup/setup_quorum.hpp"
-#include "plugin/setup/agent_removal.hpp"
 #include "plugin/setup/conf_steps.hpp"
-#include "plugin/setup/service_plan.hpp"
 #include "plugin/setup/wanted_layout.hpp"
 
 namespace diskhb::cli {

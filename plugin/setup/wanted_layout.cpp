@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "plugin/health/cib.hpp"
-#include "plugin/health/service_check.hpp"
+#include "plugin/pacemaker/findings/cib.hpp"
+#include "plugin/pacemaker/findings/service_check.hpp"
 #include "plugin/paths/keys/path_rules.hpp"
 #include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/ring/setup/ring_place.hpp"

@@ -7,7 +7,7 @@ set(single_threaded
     channel/payload_store_test.cpp channel/session_test.cpp channel/wire_test.cpp
     drill/drill_check_test.cpp drill/page_test.cpp
     setup/layout_test.cpp setup/removal_plan_test.cpp setup/setup_plan_test.cpp setup/setup_quorum_test.cpp
-    setup/service_plan_test.cpp health/service_check_test.cpp health/settings_check_test.cpp
+    setup/service_plan_test.cpp pacemaker/service_check_test.cpp health/settings_check_test.cpp
     health/warnings_test.cpp health/watchdog_check_test.cpp setup/firewall_plan_test.cpp
     setup/way_out_test.cpp
     setup/plan_property_test.cpp setup/conf_edit_test.cpp health/host_protection_test.cpp health/protection_test.cpp
@@ -64,7 +64,7 @@ set(single_threaded
     traffic/packet_sender_test.cpp traffic/route_table_test.cpp traffic/route_window_test.cpp
     support/sim_device_test.cpp
     watch/alarm_gate_test.cpp watch/episode_book_test.cpp watch/interconnect_test.cpp watch/stream_record_test.cpp
-    health/maintenance_check_test.cpp health/dlm_check_test.cpp health/cib_test.cpp history/story_test.cpp
+    health/maintenance_check_test.cpp health/dlm_check_test.cpp pacemaker/cib_test.cpp history/story_test.cpp
     traffic/peers/host_policy_test.cpp traffic/peers/peer_policy_test.cpp traffic/peers/peer_traffic_test.cpp firewall/firewall_test.cpp
     traffic/peers/subnets_test.cpp
     engine/poll_budget_test.cpp corosync/conf/iops_advice_test.cpp log/skip_tally_test.cpp

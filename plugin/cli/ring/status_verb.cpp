@@ -20,7 +20,7 @@
 #include "plugin/group/cluster_status.hpp"
 #include "plugin/health/protection.hpp"
 #include "plugin/host/daemon_status.hpp"
-#include "plugin/host/pacemaker_answer.hpp"
+#include "plugin/pacemaker/facts/pacemaker_answer.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/path_text.hpp"
 #include "plugin/text/reply_text.hpp"

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "path_world.hpp"
-#include "plugin/rules/standby_policy.hpp"
+#include "plugin/pacemaker/policy/standby_policy.hpp"
 
 namespace diskhb::paths_sim {
 

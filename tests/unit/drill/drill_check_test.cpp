@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "plugin/health/findings.hpp"
-#include "plugin/host/pacemaker_health.hpp"
+#include "plugin/pacemaker/facts/pacemaker_health.hpp"
 #include "plugin/sensor/flow_judge.hpp"
 
 namespace diskhb::cli::drill_check_tests {

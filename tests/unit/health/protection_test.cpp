@@ -4,7 +4,7 @@
 
 #include "plugin/health/cluster_check.hpp"
 #include "plugin/health/findings.hpp"
-#include "plugin/health/stonith_check.hpp"
+#include "plugin/pacemaker/findings/stonith_check.hpp"
 #include "plugin/text/table.hpp"
 
 namespace diskhb::cli::protection_tests {

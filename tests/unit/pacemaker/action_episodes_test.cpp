@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/rules/action_episodes.hpp"
+#include "plugin/pacemaker/policy/action_episodes.hpp"
 
 #include <gtest/gtest.h>
 
-#include "plugin/model/pacemaker_fencing.hpp"
+#include "plugin/pacemaker/cib/pacemaker_fencing.hpp"
 
 namespace diskhb::rules::action_episodes_tests {
 namespace {

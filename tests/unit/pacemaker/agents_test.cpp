@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
-#include "plugin/model/pacemaker_agents.hpp"
+#include "plugin/pacemaker/cib/pacemaker_agents.hpp"
 
 namespace diskhb::model::agents_tests {
 namespace {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // When diskhb-standby writes node attributes, and what it lets a monitor return.
-#include "plugin/rules/attribute_policy.hpp"
+#include "plugin/pacemaker/policy/attribute_policy.hpp"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>

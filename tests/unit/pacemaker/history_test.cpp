@@ -4,8 +4,8 @@
 #include <fmt/ranges.h>
 #include <gmock/gmock.h>
 
-#include "plugin/model/pacemaker_agents.hpp"
-#include "plugin/model/pacemaker_resources.hpp"
+#include "plugin/pacemaker/cib/pacemaker_agents.hpp"
+#include "plugin/pacemaker/cib/pacemaker_resources.hpp"
 
 namespace diskhb::model::history_tests {
 namespace {

@@ -2,7 +2,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
-#include "plugin/model/pacemaker_nodes.hpp"
+#include "plugin/pacemaker/cib/pacemaker_nodes.hpp"
 
 namespace diskhb::model::nodes_tests {
 namespace {

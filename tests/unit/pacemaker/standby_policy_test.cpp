@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The deadline of a standby, as one node runs it. tests/sim/paths has the standby of whole
 // clusters.
-#include "plugin/rules/standby_policy.hpp"
+#include "plugin/pacemaker/policy/standby_policy.hpp"
 
 #include <gtest/gtest.h>
 
 #include <functional>
 
+#include "plugin/pacemaker/policy/pause_watch.hpp"
 #include "plugin/paths/policy/silence.hpp"
-#include "plugin/rules/pause_watch.hpp"
 
 namespace diskhb::rules::standby_policy_tests {
 namespace {

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Reads diskhb's own resources from the CIB, as they are on one node. Pure functions.
+#pragma once
+
+#include <cstdint>
+
+#include "plugin/pacemaker/cib/xml.hpp"
+#include "plugin/pacemaker/policy/attribute_policy.hpp"
+
+namespace diskhb::model {
+
+struct agent_resource {
+    std::string instance;  // OCF_RESOURCE_INSTANCE
+    rules::agent_in_cib agent;
+    std::string socket;                // empty for the usual one
+    std::vector<std::string> command;  // prints its values
+};
+
+// Leaves out a resource whose prefix or dampening its agent refuses.
+std::vector<agent_resource> agent_resources_in(const xml_node& cib, std::uint32_t node_id);
+
+// By the names of their values.
+rules::value_map written_attributes(const xml_node& cib, std::uint32_t node_id,
+                                    rules::agent_kind kind, const std::string& prefix);
+
+// Pacemaker lists it as a failed action, although a later monitor of our agent has succeeded.
+struct degraded_result {
+    std::string resource;
+    std::string xpath;
+    bool is_of_probe = false;  // the only record that the resource runs, so it cannot just go
+};
+std::vector<degraded_result> former_degraded_results(const xml_node& cib, std::uint32_t node_id);
+
+}  // namespace diskhb::model

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/pacemaker/setup/service_plan.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "plugin/health/warnings.hpp"
+#include "plugin/pacemaker/findings/cib.hpp"
+#include "plugin/pacemaker/findings/service_check.hpp"
+#include "plugin/setup/wanted_layout.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+// Nodes that do not act as a team may all have found that it is missing.
+setup_action create_in_cib(const std::string& scope, const std::string& xml,
+                           const std::string& xpath) {
+    return {.command = {"cibadmin", "--create", "--scope", scope, "--xml-text", xml},
+            .is_done_if = {"cibadmin", "--query", "--xpath", xpath}};
+}
+
+// Pacemaker 3 allows only one rule in a constraint.
+struct clone_location {
+    const char* id;
+    const char* discovery;
+    const char* score;
+    const char* operation;  // compares the kind of a node with "cluster"
+};
+constexpr clone_location off_remote_nodes{placement_id, "never", "-INFINITY", "ne"};
+constexpr clone_location on_cluster_nodes{admission_id, "always", "0", "eq"};
+
+// A pattern lets it exist before the clones, which would fail on a Remote node at once.
+setup_action create_location(const clone_location& where) {
+    const auto xml = fmt::format(
+        R"(<rsc_location id="{0}" rsc-pattern="^diskhb-(ring|quorum)-clone$" resource-discovery="{1}">)"
+        R"(<rule id="{0}-rule" score="{2}">)"
+        R"(<expression id="{0}-kind" attribute="#kind" operation="{3}" value="cluster"/>)"
+        R"(</rule></rsc_location>)",
+        where.id, where.discovery, where.score, where.operation);
+    return create_in_cib("constraints", xml, fmt::format("//rsc_location[@id='{}']", where.id));
+}
+
+// The agents only watch, so a stop that fails is no reason to fence the node.
+setup_action create_agent(const std::string& type) {
+    const auto xml = fmt::format(
+        R"(<clone id="diskhb-{0}-clone"><primitive id="diskhb-{0}" class="ocf" provider="diskhb" type="{0}">)"
+        R"({1}<operations><op id="diskhb-{0}-monitor" name="monitor" interval="10s" timeout="60s"/>)"
+        R"(<op id="diskhb-{0}-start" name="start" interval="0s" timeout="60s"/>)"
+        R"(<op id="diskhb-{0}-stop" name="stop" interval="0s" timeout="60s" on-fail="block"/>)"
+        R"(</operations></primitive></clone>)",
+        type,
+        type != "ring"
+            ? ""
+            : R"(<instance_attributes id="diskhb-ring-parameters">)"
+              R"(<nvpair id="diskhb-ring-follow" name="follow" value="true"/></instance_attributes>)");
+    return create_in_cib("resources", xml,
+                         fmt::format("//primitive[@provider='diskhb'][@type='{}']", type));
+}
+
+double seconds_of(std::chrono::duration<double> time) { return time.count(); }
+
+std::string price_of_standby(const plan_facts& input, const ringd::path_rules& rules) {
+    const net::network_use& use = input.host.network_use;
+    const bool can_fence = property_against_stonith(input.pacemaker.cib).empty();
+    return fmt::format(
+        "{}A node that loses the network of its clients goes into standby after {:.1f} s. If its "
+        "resources take over {} s to stop, it {}. A failover then takes up to about {:.0f} s "
+        "longer than today (stop_deadline_s + {} + 2 s), plus any start that is running. Where "
+        "the standby cannot act, the ring closes, and the cluster fails over as it does today.",
+        use.users == net::port_users::clients
+            ? fmt::format("Clients use Corosync's network, since {}. ", use.reason)
+            : "",
+        seconds_of(rules.cut_off_wait()), rules.stop_deadline.count(),
+        can_fence ? "is fenced" : "leaves, which risks the same split brain as without diskhb",
+        seconds_of(rules.stop_deadline + rules.cut_off_wait()) + 2,
+        rules.cut_off_after ? "cut_off_after_s" : "token + consensus");
+}
+
+word_list price_of_closing(const plan_facts& input, const ringd::path_rules& rules) {
+    const double wait_s = seconds_of(rules.token + rules.consensus);
+    word_list price{
+        fmt::format("If the network fails but clients still reach {}, nothing moves.",
+                    input.master ? "the HA guests" : "the services"),
+        fmt::format("If not, or in doubt, the ring closes within 2 s, and {} acts as today.",
+                    input.master ? "the watchdog" : "Pacemaker"),
+        fmt::format("After a reboot of the switch, the ring waits {:.1f} s for each further port.",
+                    wait_s),
+        fmt::format("A later port delays the failover by that wait, {:.1f} s again, and a stop.",
+                    wait_s)};
+    if (rules.arbiter == ringd::quorum_arbiter::disk && rules.all_votes() % 2 == 0) {
+        price.emplace_back("If diskhb cannot tell which half the clients reach, both stay joined.");
+    }
+    return price;
+}
+
+// Proxmox VE has no standby.
+bool sets_standby(const plan_facts& input, const ringd::path_rules& rules) {
+    return rules.moves_services() && !input.master;
+}
+
+word_list price_of_rule(const plan_facts& input, const ringd::path_rules& rules) {
+    if (!will_follow_network(input)) {
+        return {"Services stay on a node that has lost its network."};
+    }
+    const net::network_use& use = input.host.network_use;
+    auto price = sets_standby(input, rules) ? word_list{price_of_standby(input, rules)}
+                                            : price_of_closing(input, rules);
+    if (use.users == net::port_users::nodes_alone && rules.services != ringd::service_rule::move) {
+        price.push_back(
+            fmt::format("Services stay if only Corosync's network fails, since {}.", use.reason));
+    }
+    return price;
+}
+
+}  // namespace
+
+bool deletes_former_rules(const plan_facts& input) {
+    return input.pacemaker.runs && !input.wish.without_agents && will_follow_network(input) &&
+           input.pacemaker.effect_of_rules.empty() &&
+           agents_in(input.pacemaker.cib).has_former_rules;
+}
+
+setup_step agent_step(const plan_facts& input, const word_list& wanted, bool has_acted) {
+    const auto present = agents_in(input.pacemaker.cib);
+    setup_step step{.what = present.types.empty() ? "create the resource agents"
+                                                  : "bring agents and rules up to date",
+                    .needs = precondition::protecting,
+                    .is_for_one = true};
+    if (!input.pacemaker.runs || input.wish.without_agents) {
+        return step;
+    }
+    for (const auto& type : wanted) {
+        if (std::ranges::count(present.types, type) == 0) {
+            step.actions.push_back(create_agent(type));
+        }
+    }
+    if (!present.has_placement &&
+        (!step.actions.empty() || (changes_service_rule(input) && !present.types.empty()))) {
+        step.actions.insert(step.actions.begin(), create_location(off_remote_nodes));
+    }
+    if (present.is_opt_in && !present.has_admission && !wanted.empty()) {
+        step.actions.push_back(create_location(on_cluster_nodes));
+    }
+    // An agent that has failed to start is not tried again.
+    for (const auto& id : has_acted ? present.primitives : word_list()) {
+        step.actions.push_back({{"crm_resource", "--cleanup", "--resource", id}, true});
+    }
+    if (deletes_former_rules(input)) {
+        step.actions.push_back(
+            {{"cibadmin", "--delete-all", "--force", "--xpath", former_rules_xpath}});
+    }
+    // The rule works only once the agents have run.
+    if (!step.actions.empty() && will_follow_network(input)) {
+        step.actions.push_back({{"crm_resource", "--wait", "--timeout", "30s"}, true});
+    }
+    return step;
+}
+
+void describe_services(const plan_facts& input, const ringd::path_rules& rules, setup_plan& plan) {
+    if (changes_service_rule(input)) {
+        std::ranges::move(price_of_rule(input, rules), std::back_inserter(plan.price));
+        std::ranges::transform(health::service_warnings(
+                                   {input.conf, rules, input.host.network_use, input.pacemaker.cib,
+                                    input.master.has_value(), plan.wanted.has_relay}),
+                               std::back_inserter(plan.notes), &finding::line);
+    } else if (lacks_service_rule(input) && has_declined_agents(input)) {
+        plan.notes.emplace_back(
+            "services stay on a node that has lost its network; add --no-standby to close the ring "
+            "to such a node, or --no-agents to keep it so");
+    } else if (lacks_service_rule(input)) {
+        plan.notes.push_back(fmt::format(
+            "services do not follow the network yet; run this again when diskhbd and diskhb-watch "
+            "of version 0.6.0 or later run on {}",
+            fmt::join(nodes_that_may_refuse(input, name_of(ringd::service_rule::close)), ", ")));
+    } else if (rules.services == ringd::service_rule::unset && !rules.on_ring_most &&
+               plan.new_conf != input.conf_text && is_first_setup(input)) {
+        plan.price.emplace_back(
+            "If the network fails, no node leaves, and services stay (see max_on_ring_s).");
+    }
+    if (input.pacemaker.runs && !input.wish.is_repair() && !input.wish.without_agents &&
+        does_without_agents(input)) {
+        plan.notes.push_back(
+            health::no_agents_warning("a node lacks the package diskhb-resource-agents").line());
+    }
+    auto keys = health::service_keys_in(input.config);
+    keys.rule = name_of(rules.services);
+    std::ranges::transform(health::check_idle_keys(keys, input.master.has_value()),
+                           std::back_inserter(plan.notes), &finding::line);
+    if (will_follow_network(input) && !input.pacemaker.effect_of_rules.empty()) {
+        plan.notes.push_back(health::former_rules_warning(input.pacemaker.effect_of_rules).line());
+    }
+}
+
+}  // namespace diskhb::cli

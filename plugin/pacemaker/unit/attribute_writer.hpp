@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Carries out rules::attribute_policy for each of diskhb's resources: runs diskhb for the values,
+// and attrd_updater to write them. Main thread only.
+#pragma once
+
+#include <spdlog/fwd.h>
+
+#include <list>
+
+#include "plugin/pacemaker/policy/pause_watch.hpp"
+#include "plugin/pacemaker/unit/pacemaker_view.hpp"
+
+namespace diskhb::pacemaker {
+
+class attribute_writer {
+  public:
+    attribute_writer(boost::asio::io_context& loop, spdlog::logger& log, pacemaker_view& view);
+
+    void step(const rules::network_outlook& outlook);
+    // For a short time only, since a standby waits for it.
+    bool is_writing() const;
+    bool is_reading() const;
+
+  private:
+    // All resources of one agent with the same prefix, of which a node runs one at most.
+    struct attribute_set {
+        std::vector<model::agent_resource> resources;  // none after they have been deleted
+        rules::agent_in_cib agent;
+        rules::attribute_policy policy;
+        std::optional<tool_run> reading;
+    };
+
+    void follow_configuration();
+    // Returns whether something waits for an idle Pacemaker.
+    bool step(attribute_set& set, bool is_idle);
+    bool is_active(const attribute_set& set) const;
+    void take_reading(attribute_set& set);
+    void write(const rules::attribute_write& order);
+    void collect_writes();
+    void leave_result(const std::string& instance, const std::optional<std::string>& result);
+
+    boost::asio::io_context& loop_;
+    spdlog::logger& log_;
+    pacemaker_view& view_;
+    rules::pause_watch pause_;
+    rules::network_outlook outlook_;
+    std::map<std::pair<rules::agent_kind, std::string>, attribute_set> sets_;
+    unsigned long snapshot_number_ = 0;
+    bool needs_idle_ = false;
+    std::list<tool_run> writes_;
+    moment written_at_{0};
+    std::string write_problem_;
+    std::map<std::string, std::optional<std::string>> results_;  // in the files, by instance
+};
+
+}  // namespace diskhb::pacemaker

@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// pacemaker-state: prints the state of Pacemaker on this node as one line of JSON, for the command
+// `diskhb status --cluster`. Exits with 0 regardless of that state. It pings pacemakerd and reads
+// the local CIB through Pacemaker's C APIs, and asks stonith_admin(8) for the fencing history.
+#include <glib.h>
+#include <libxml/parser.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <ctime>
+#include <memory>
+#include <string_view>
+
+// The headers of Pacemaker 2.1.2 break C++ unless glib.h comes first, and logging.h only once.
+#include <crm/cib.h>
+#include <crm/common/ipc.h>
+#include <crm/common/ipc_pacemakerd.h>
+#include <crm/common/results.h>
+#ifndef CRM_LOGGING__H
+#include <crm/common/logging.h>
+#endif
+
+#include "plugin/control/pacemaker_status.hpp"
+#include "plugin/host/programs.hpp"
+#include "plugin/pacemaker/cib/pacemaker_fencing.hpp"
+
+namespace diskhb::pacemaker {
+
+namespace {
+
+constexpr const char* client_name = "diskhb";
+
+std::string text_of(const char* text) { return text == nullptr ? std::string() : text; }
+
+// An attribute of an element; empty if missing.
+std::string attribute(const xmlNode* element, const char* name) {
+    xmlChar* const value = xmlGetProp(element, reinterpret_cast<const xmlChar*>(name));
+    std::string text = text_of(reinterpret_cast<const char*>(value));
+    xmlFree(value);
+    return text;
+}
+
+// The elements at the end of a path below `parent`; "*" is any name.
+std::vector<const xmlNode*> elements_at(const xmlNode* parent, const std::string& path) {
+    const auto slash = path.find('/');
+    const auto name = path.substr(0, slash);
+    std::vector<const xmlNode*> found;
+    for (const xmlNode* each = parent->children; each != nullptr; each = each->next) {
+        if (name == "*" || name == text_of(reinterpret_cast<const char*>(each->name))) {
+            const auto below = slash == std::string::npos
+                                   ? std::vector{each}
+                                   : elements_at(each, path.substr(slash + 1));
+            found.insert(found.end(), below.begin(), below.end());
+        }
+    }
+    return found;
+}
+
+void take_ping(pcmk_ipc_api_t*, enum pcmk_ipc_event event, crm_exit_t status, void* data,
+               void* target) {
+    auto& result = *static_cast<control::pacemakerd_status*>(target);
+    if (event == pcmk_ipc_event_disconnect) {
+        result.error = result.state.empty() ? "pacemakerd closed the connection" : result.error;
+        return;
+    }
+    const auto* const reply = static_cast<const pcmk_pacemakerd_api_reply_t*>(data);
+    if (event != pcmk_ipc_event_reply || reply == nullptr ||
+        reply->reply_type != pcmk_pacemakerd_reply_ping) {
+        return;
+    }
+    if (status != CRM_EX_OK) {
+        result.error = crm_exit_str(status);
+        return;
+    }
+    const auto& ping = reply->data.ping;
+    result.state = text_of(pcmk_pacemakerd_api_daemon_state_enum2text(ping.state));
+    if (ping.last_good > 0) {
+        result.last_good_ago_s = std::max<std::int64_t>(0, std::time(nullptr) - ping.last_good);
+    }
+}
+
+// Pacemaker 2.1 writes "true" and "online"; later releases write the time at which the node entered
+// that state, or 0.
+bool is_true(const std::string& text, std::string_view word) {
+    return text == word || (text != "0" && !text.empty() &&
+                            text.find_first_not_of("0123456789") == std::string::npos);
+}
+
+void take_cib(const xmlNode* cib, control::cib_status& result) {
+    result.version = attribute(cib, "admin_epoch") + "." + attribute(cib, "epoch") + "." +
+                     attribute(cib, "num_updates");
+    result.quorate = attribute(cib, "have-quorum") == "1";
+    const auto dc = attribute(cib, "dc-uuid");
+    // These determine how Pacemaker reacts to a loss of nodes.
+    constexpr std::array wanted = {"stonith-enabled",  "fencing-enabled",      "no-quorum-policy",
+                                   "maintenance-mode", "node-health-strategy", "have-watchdog"};
+    for (const auto* pair :
+         elements_at(cib, "configuration/crm_config/cluster_property_set/nvpair")) {
+        const auto name = attribute(pair, "name");
+        if (std::find(wanted.begin(), wanted.end(), name) != wanted.end()) {
+            result.options.emplace_back(name, attribute(pair, "value"));
+        }
+    }
+    for (const auto* node : elements_at(cib, "configuration/nodes/node")) {
+        control::cib_node state;
+        state.name = attribute(node, "uname");
+        const auto id = attribute(node, "id");
+        result.dc = !dc.empty() && id == dc ? state.name : result.dc;
+        for (const auto* seen : elements_at(cib, "status/node_state")) {
+            if (attribute(seen, "id") == id) {
+                state.member = is_true(attribute(seen, "in_ccm"), "true");
+                state.online = state.member && is_true(attribute(seen, "crmd"), "online") &&
+                               attribute(seen, "join") == "member";
+            }
+        }
+        result.nodes.push_back(state);
+    }
+}
+
+control::pacemakerd_status ask_pacemakerd() {
+    control::pacemakerd_status result;
+    pcmk_ipc_api_t* api = nullptr;
+    int error = pcmk_new_ipc_api(&api, pcmk_ipc_pacemakerd);
+    if (error == pcmk_rc_ok) {
+        pcmk_register_ipc_callback(api, take_ping, &result);
+        // With pcmk_ipc_dispatch_sync, sending a request blocks until the reply arrives.
+        error = pcmk_connect_ipc(api, pcmk_ipc_dispatch_sync);
+    }
+    if (error == pcmk_rc_ok) {
+        error = pcmk_pacemakerd_api_ping(api, client_name);
+    }
+    if (error != pcmk_rc_ok) {
+        result.error = pcmk_rc_str(error);
+    } else if (result.state.empty() && result.error.empty()) {
+        result.error = "pacemakerd did not reply to a ping";
+    }
+    // Remove the callback, so that it does not report the disconnect as an error.
+    pcmk_register_ipc_callback(api, nullptr, nullptr);
+    pcmk_free_ipc_api(api);
+    return result;
+}
+
+// Honours the environment variable CIB_file, like Pacemaker's own tools.
+control::cib_status ask_cib() {
+    control::cib_status result;
+    const std::unique_ptr<cib_t, void (*)(cib_t*)> cib(cib_new(), cib_delete);
+    if (cib == nullptr) {
+        result.error = "out of memory";
+        return result;
+    }
+    int error = cib->cmds->signon(cib.get(), client_name, cib_query);
+    if (error != pcmk_ok) {
+        result.error = pcmk_strerror(error);
+        return result;
+    }
+    xmlNode* document = nullptr;
+    error = cib->cmds->query(cib.get(), nullptr, &document, cib_sync_call);
+    if (error != pcmk_ok || document == nullptr) {
+        result.error = error != pcmk_ok ? pcmk_strerror(error) : "the CIB is empty";
+    } else {
+        result.connected = true;
+        take_cib(document, result);
+    }
+    if (document != nullptr) {
+        xmlFreeDoc(document->doc);
+    }
+    (void)cib->cmds->signoff(cib.get());
+    return result;
+}
+
+control::fencing_status ask_fencer() {
+    constexpr std::chrono::seconds history_timeout{8};  // before this program's alarm
+    const char* const path = secure_getenv("PATH");
+    const auto words = model::fencing_history_command(path != nullptr ? path : "/usr/bin");
+    return model::fencing_status_in(
+        model::xml_node(daemon::run_one({words}, history_timeout).output));
+}
+
+}  // namespace
+}  // namespace diskhb::pacemaker
+
+int main() {
+    using namespace diskhb::pacemaker;
+    namespace control = diskhb::control;
+    // Pacemaker's libraries have no timeout. If a call hangs, SIGALRM terminates this process, and
+    // its caller reports that Pacemaker did not respond.
+    constexpr unsigned run_time_max_s = 10;
+    alarm(run_time_max_s);
+    // Loads the schemas, and stops the libraries from logging to syslog and stderr.
+    crm_log_preinit(client_name, 0, nullptr);
+    const control::pacemaker_status status{ask_pacemakerd(), ask_cib(), ask_fencer(), {}};
+    // Replace invalid UTF-8, which names in the CIB may contain, because dump() would throw.
+    const auto line =
+        control::as_json(status).dump(-1, ' ', false, control::json::error_handler_t::replace);
+    return std::puts(line.c_str()) == EOF || std::fflush(stdout) != 0 ? 1 : 0;
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What Pacemaker knows, as of the last query of the CIB. It never waits for one of Pacemaker's
+// tools. Main thread only.
+#pragma once
+
+#include <set>
+
+#include "plugin/pacemaker/cib/pacemaker_agents.hpp"
+#include "plugin/pacemaker/cib/pacemaker_resources.hpp"
+#include "plugin/pacemaker/unit/cib_connection.hpp"
+#include "plugin/pacemaker/unit/idle_question.hpp"
+
+namespace diskhb::pacemaker {
+
+class pacemaker_view {
+  public:
+    // What each turn of the loop needs is read only once.
+    struct snapshot {
+        model::xml_node cib{""};
+        std::vector<model::agent_resource> agents{};
+        std::set<std::uint32_t> in_our_standby{};
+        bool is_in_standby = false;  // this node, by anybody
+        std::multimap<std::string, std::string> virtual_addresses{};
+        std::vector<model::degraded_result> degraded{};  // on this node
+        unsigned long number = 0;                        // of the query
+    };
+
+    explicit pacemaker_view(boost::asio::io_context& loop) : loop_(loop), idle_(loop) {}
+
+    // Begins a turn of the loop: takes what the tools have said.
+    void collect();
+    // Queries if the CIB has changed, and the last query is older than `pause`. These return false
+    // if Pacemaker does not answer.
+    bool follow(moment pause);
+    bool renew();
+
+    const snapshot& latest() const noexcept { return latest_; }
+    // Where the resources run, and which are managed, depends on rules that only Pacemaker's
+    // scheduler knows, and its library is not for others. So this runs crm_mon after a change, and
+    // returns null until a later turn.
+    const model::xml_node* state();
+    bool has_state_just_come() const noexcept { return has_state_just_come_; }
+    void forget_state();
+    // See idle_question::ask().
+    bool is_idle() { return idle_.ask(latest_.cib, own_id_); }
+    bool is_asking() const noexcept { return id_run_ || state_run_ || idle_.is_open(); }
+    std::uint32_t own_id() const noexcept { return own_id_; }
+    cib_connection& connection() noexcept { return connection_; }
+
+  private:
+    boost::asio::io_context& loop_;
+    cib_connection connection_;
+    snapshot latest_;
+    std::optional<model::xml_node> state_;
+    std::optional<tool_run> state_run_;
+    bool has_state_just_come_ = false;
+    idle_question idle_;
+    std::optional<tool_run> id_run_;
+    std::uint32_t own_id_ = 0;
+    moment queried_at_{0};
+    moment state_at_{0};
+    bool is_known_ = false;
+};
+
+}  // namespace diskhb::pacemaker

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/pacemaker/unit/result_cleaner.hpp"
+
+#include <spdlog/logger.h>
+
+#include <array>
+
+#include "plugin/pacemaker/cib/pacemaker_nodes.hpp"
+
+namespace diskhb::pacemaker {
+namespace {
+
+constexpr std::chrono::seconds cleanup_timeout{20};
+constexpr std::chrono::seconds forget_again_after{5};
+
+}  // namespace
+
+void result_cleaner::step(pacemaker_view& view, unsigned nodes_on_ring, bool is_calm) {
+    const auto now = std::chrono::floor<std::chrono::seconds>(
+        std::chrono::system_clock::now().time_since_epoch());
+    policy_.note(nodes_on_ring, now);
+    if (running_ && running_->is_over()) {
+        if (const auto problem = running_->finish().problem; !problem.empty()) {
+            log_.error("{} has failed: {}", daemon::command_line(commands_.front()), problem);
+        }
+        running_.reset();
+        commands_.pop_front();
+    }
+    if (has_found_any_ && policy_.current() && policy_.current()->eased_at) {
+        (void)view.is_idle();  // so that the next round has the answer
+    }
+    if (commands_.empty() && policy_.is_round_due(now)) {
+        sweep(view, now);
+    } else if (commands_.empty() && is_calm && !view.latest().degraded.empty() &&
+               this_moment() >= forget_at_) {
+        forget_degraded(view);
+    }
+    if (!running_ && !commands_.empty()) {
+        running_.emplace(loop_, commands_.front(), cleanup_timeout);
+    }
+}
+
+void result_cleaner::sweep(pacemaker_view& view, std::chrono::seconds now) {
+    const model::xml_node* const state = view.follow({}) ? view.state() : nullptr;
+    if (state == nullptr) {
+        return;
+    }
+    const model::xml_node& cib = view.latest().cib;
+    const auto nodes = model::pacemaker_nodes_in(*state, cib);
+    if (!nodes) {
+        return;
+    }
+    const auto found = model::open_operations_in(*state, cib, view.own_id());
+    has_found_any_ = !found.empty();
+    const bool is_idle = has_found_any_ && view.is_idle();
+    for (const auto& order : policy_.sweep(found, nodes->cluster.can_fence, is_idle, now)) {
+        constexpr std::array what{"fail count", "start", "stop"};
+        log_.info("cleaning up the {} of {}, which has failed without the network",
+                  what.at(static_cast<std::size_t>(order.kind)), order.resource);
+        commands_.push_back(model::cleanup_command(cib, order, view.own_id()));
+    }
+}
+
+// A cleanup would bring a probe, whose result interrupts a recovery that begins just then. So only
+// the record goes. A new DC gets it back from the controller, and it is then deleted again.
+void result_cleaner::forget_degraded(pacemaker_view& view) {
+    if (!view.is_idle()) {
+        return;
+    }
+    forget_at_ = this_moment() + forget_again_after;
+    for (const model::degraded_result& each : view.latest().degraded) {
+        if (each.is_of_probe) {
+            commands_.push_back({"crm_resource", "--refresh", "--force", "--resource",
+                                 each.resource, "--node",
+                                 model::node_name_in(view.latest().cib, view.own_id())});
+        } else if (const auto problem = view.connection().remove(each.xpath); !problem.empty()) {
+            log_.warn("the degraded result of {} stays listed for now: {}", each.resource, problem);
+        }
+    }
+}
+
+}  // namespace diskhb::pacemaker

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Removes what an outage has left in this node's resource history: failed starts and stops
+// (rules/outage_cleanup.hpp), and the degraded results of diskhb's agents. Main thread only.
+#pragma once
+
+#include <spdlog/fwd.h>
+
+#include <deque>
+
+#include "plugin/pacemaker/unit/pacemaker_view.hpp"
+
+namespace diskhb::pacemaker {
+
+class result_cleaner {
+  public:
+    result_cleaner(boost::asio::io_context& loop, spdlog::logger& log,
+                   const std::optional<rules::outage_cleanup::outage>& former)
+        : loop_(loop), log_(log), policy_(former) {}
+
+    // `is_calm`: no recovery can be near.
+    void step(pacemaker_view& view, unsigned nodes_on_ring, bool is_calm);
+    bool is_working() const noexcept { return !commands_.empty(); }
+    const rules::outage_cleanup& policy() const noexcept { return policy_; }
+
+  private:
+    void sweep(pacemaker_view& view, std::chrono::seconds now);
+    void forget_degraded(pacemaker_view& view);
+
+    boost::asio::io_context& loop_;
+    spdlog::logger& log_;
+    rules::outage_cleanup policy_;
+    std::deque<std::vector<std::string>> commands_;  // the first one is running
+    std::optional<tool_run> running_;
+    bool has_found_any_ = false;  // in the last round
+    moment forget_at_{0};
+};
+
+}  // namespace diskhb::pacemaker
