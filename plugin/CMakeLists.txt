@@ -20,7 +20,7 @@ target_link_libraries(diskhb_cli PUBLIC diskhb_tools)
 
 # The largest targets come first, so that no processor idles at the end of the build.
 target_sources(diskhb_cli PRIVATE
-    volume/commands/copy_lag.cpp cli/common/page_file.cpp cli/common/since_option.cpp
+    volume/commands/copy_lag.cpp cli/common/page_file.cpp history/commands/since_option.cpp
     quorum/commands/quorum_status_text.cpp quorum/commands/volume_change.cpp cli/report/local_report.cpp
     cli/report/report_archive.cpp cli/report/saved_decisions.cpp cli/report/secret_filter.cpp
     sites/commands/copy_attributes.cpp cli/ring/metrics.cpp
@@ -28,7 +28,7 @@ target_sources(diskhb_cli PRIVATE
     volume/commands/measure_page.cpp volume/commands/pcapng.cpp volume/commands/slot_capture.cpp)
 
 add_executable(diskhb_command cli/main.cpp cli/verbs.cpp
-    cli/cluster/check_verb.cpp cli/cluster/history_verb.cpp
+    cli/cluster/check_verb.cpp history/commands/history_verb.cpp
     cli/cluster/drill_verb.cpp cli/cluster/setup_verb.cpp cli/cluster/verdict_verb.cpp cli/cluster/watch_verb.cpp
     quorum/commands/override_verb.cpp quorum/commands/quorum_verb.cpp cli/report/report_verb.cpp sites/commands/copy_verb.cpp
     cli/ring/maintenance_verb.cpp cli/ring/metrics_verb.cpp ring/commands/ping_verb.cpp cli/ring/status_verb.cpp
@@ -146,7 +146,7 @@ target_sources(diskhb_common PRIVATE
     volume/volume_check.cpp)
 target_sources(diskhb_tools PRIVATE
     host/daemon_status.cpp host/dlm.cpp volume/tools/key_maker.cpp host/last_drill.cpp pacemaker/facts/pacemaker_answer.cpp
-    pacemaker/facts/pacemaker_health.cpp host/record_file.cpp host/remote.cpp host/state_file.cpp)
+    pacemaker/facts/pacemaker_health.cpp history/record_file.cpp host/remote.cpp host/state_file.cpp)
 target_compile_definitions(diskhb_tools PUBLIC DISKHB_LIBEXEC_DIR="${DISKHB_LIBEXEC_DIR}")
 target_sources(diskhb_common PRIVATE
     daemon/control_call.cpp daemon/control_reply.cpp daemon/control_server.cpp daemon/log_level.cpp daemon/main_loop.cpp
@@ -162,7 +162,7 @@ target_sources(diskhb_ringd_choice PRIVATE
     notes/network_view.cpp pacemaker/policy/outage_cleanup.cpp notes/path_view.cpp pacemaker/policy/standby_policy.cpp)
 target_sources(diskhb_tools PRIVATE pacemaker/policy/action_episodes.cpp pacemaker/policy/agent_values.cpp pacemaker/policy/attribute_policy.cpp)
 target_sources(diskhb_common PRIVATE firewall/firewall.cpp firewall/firewall_rule.cpp)
-target_sources(diskhb_tools PRIVATE model/episode_book.cpp model/event_text.cpp model/group_message.cpp model/interconnect.cpp
+target_sources(diskhb_tools PRIVATE history/episode_book.cpp history/event_text.cpp model/group_message.cpp history/interconnect.cpp
     pacemaker/cib/pacemaker_agents.cpp
     pacemaker/cib/pacemaker_fencing.cpp pacemaker/cib/pacemaker_nodes.cpp pacemaker/cib/pacemaker_resources.cpp pacemaker/cib/stop_timeouts.cpp volume/storage_facts.cpp pacemaker/cib/xml.cpp)
 target_sources(diskhb_cli PRIVATE

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "plugin/drill/drill_script.hpp"
-#include "plugin/model/event_text.hpp"
+#include "plugin/history/event_text.hpp"
 #include "plugin/text/page.hpp"
 
 namespace diskhb::cli {

@@ -17,7 +17,7 @@
 #include "plugin/config/host_config.hpp"
 #include "plugin/group/corosync_client.hpp"
 #include "plugin/group/group_agent.hpp"
-#include "plugin/model/event_text.hpp"
+#include "plugin/history/event_text.hpp"
 
 namespace diskhb::cli {
 

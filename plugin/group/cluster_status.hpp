@@ -10,7 +10,7 @@
 #include "plugin/config/host_config.hpp"
 #include "plugin/control/cluster_output.hpp"
 #include "plugin/health/cluster_picture.hpp"
-#include "plugin/model/episode_book.hpp"
+#include "plugin/history/episode_book.hpp"
 
 namespace diskhb::cli {
 

@@ -22,7 +22,7 @@
 
 #include "plugin/corosync/cmap.hpp"
 #include "plugin/corosync/cpg.hpp"
-#include "plugin/model/interconnect.hpp"
+#include "plugin/history/interconnect.hpp"
 
 namespace diskhb::watch {
 

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "plugin/group/stream_record.hpp"
-#include "plugin/model/event_text.hpp"
+#include "plugin/history/event_text.hpp"
 #include "plugin/model/group_message.hpp"
 
 namespace diskhb::drill {

@@ -18,8 +18,8 @@
 #include "plugin/group/network_cut.hpp"
 #include "plugin/group/tcp_streams.hpp"
 #include "plugin/health/cluster_picture.hpp"
+#include "plugin/history/episode_book.hpp"
 #include "plugin/host/programs.hpp"
-#include "plugin/model/episode_book.hpp"
 #include "plugin/model/group_message.hpp"
 
 namespace diskhb::cli {

@@ -30,7 +30,7 @@
 
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/corosync/link_states.hpp"
-#include "plugin/model/interconnect.hpp"
+#include "plugin/history/interconnect.hpp"
 
 namespace diskhb::drill {
 

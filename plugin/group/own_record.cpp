@@ -8,7 +8,7 @@
 
 #include "control/control_client.hpp"
 #include "plugin/group/record_exchange.hpp"
-#include "plugin/host/record_file.hpp"
+#include "plugin/history/record_file.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "plugin/health/cluster_picture.hpp"
-#include "plugin/model/episode_book.hpp"
+#include "plugin/history/episode_book.hpp"
 
 namespace diskhb::cli {
 

@@ -7,7 +7,7 @@
 #include "base/printable.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/json_message.hpp"
-#include "plugin/host/record_file.hpp"
+#include "plugin/history/record_file.hpp"
 
 namespace diskhb::cli {
 

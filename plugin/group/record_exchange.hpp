@@ -6,7 +6,7 @@
 
 #include <map>
 
-#include "plugin/model/episode_book.hpp"
+#include "plugin/history/episode_book.hpp"
 #include "plugin/model/group_message.hpp"
 
 namespace diskhb::cli {

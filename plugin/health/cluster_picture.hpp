@@ -10,8 +10,8 @@
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/control/setup_output.hpp"
 #include "plugin/health/faults.hpp"
+#include "plugin/history/event_text.hpp"
 #include "plugin/history/present.hpp"
-#include "plugin/model/event_text.hpp"
 #include "plugin/model/group_message.hpp"
 
 namespace diskhb::cli {

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "plugin/control/finding.hpp"
-#include "plugin/model/event_text.hpp"
+#include "plugin/history/event_text.hpp"
 #include "plugin/model/group_message.hpp"
 
 namespace diskhb::cli {

@@ -8,7 +8,7 @@
 
 #include "plugin/control/answers.hpp"
 #include "plugin/corosync/node_paths.hpp"
-#include "plugin/model/proven_loss.hpp"
+#include "plugin/history/proven_loss.hpp"
 #include "plugin/text/path_text.hpp"
 #include "plugin/text/text.hpp"
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "plugin/control/episode.hpp"
-#include "plugin/model/event_text.hpp"
+#include "plugin/history/event_text.hpp"
 
 namespace diskhb::history {
 

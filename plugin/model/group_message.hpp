@@ -19,7 +19,7 @@
 
 #include "plugin/control/answers.hpp"
 #include "plugin/corosync/cpg.hpp"
-#include "plugin/model/interconnect.hpp"
+#include "plugin/history/interconnect.hpp"
 
 namespace diskhb::drill {
 

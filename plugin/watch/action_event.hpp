@@ -2,8 +2,8 @@
 // The event of the watch for the begin or the end of an action. A pure function.
 #pragma once
 
-#include "plugin/model/episode_book.hpp"
-#include "plugin/model/event_text.hpp"
+#include "plugin/history/episode_book.hpp"
+#include "plugin/history/event_text.hpp"
 
 namespace diskhb::watch {
 

@@ -6,8 +6,8 @@
 
 #include <set>
 
-#include "plugin/model/interconnect.hpp"
-#include "plugin/model/proven_loss.hpp"
+#include "plugin/history/interconnect.hpp"
+#include "plugin/history/proven_loss.hpp"
 
 namespace diskhb::watch {
 

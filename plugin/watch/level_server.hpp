@@ -6,8 +6,8 @@
 
 #include "plugin/control/finding.hpp"
 #include "plugin/daemon/control_server.hpp"
+#include "plugin/history/episode_book.hpp"
 #include "plugin/host/programs.hpp"
-#include "plugin/model/episode_book.hpp"
 
 namespace diskhb::cli {
 

@@ -7,7 +7,7 @@
 #include <future>
 #include <optional>
 
-#include "plugin/host/record_file.hpp"
+#include "plugin/history/record_file.hpp"
 
 namespace diskhb::watch {
 

@@ -11,7 +11,7 @@ set(single_threaded
     health/warnings_test.cpp health/watchdog_check_test.cpp setup/firewall_plan_test.cpp
     setup/way_out_test.cpp
     setup/plan_property_test.cpp setup/conf_edit_test.cpp health/host_protection_test.cpp health/protection_test.cpp
-    volume/copy_lag_test.cpp cli/common/since_option_test.cpp text/text_test.cpp health/verdict_test.cpp
+    volume/copy_lag_test.cpp history/since_option_test.cpp text/text_test.cpp health/verdict_test.cpp
     text/version_text_test.cpp
     quorum/quorum_check_test.cpp quorum/quorum_report_test.cpp
     quorum/volume_change_test.cpp
@@ -63,7 +63,7 @@ set(single_threaded
     traffic/relay/relay_test.cpp traffic/routes/route_message_test.cpp traffic/routes/route_policy_test.cpp
     traffic/packet_sender_test.cpp traffic/route_table_test.cpp traffic/route_window_test.cpp
     support/sim_device_test.cpp
-    watch/alarm_gate_test.cpp watch/episode_book_test.cpp watch/interconnect_test.cpp watch/stream_record_test.cpp
+    watch/alarm_gate_test.cpp history/episode_book_test.cpp history/interconnect_test.cpp watch/stream_record_test.cpp
     health/maintenance_check_test.cpp health/dlm_check_test.cpp pacemaker/cib_test.cpp history/story_test.cpp
     traffic/peers/host_policy_test.cpp traffic/peers/peer_policy_test.cpp traffic/peers/peer_traffic_test.cpp firewall/firewall_test.cpp
     traffic/peers/subnets_test.cpp

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/model/event_text.hpp"
+#include "plugin/history/event_text.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/model/interconnect.hpp"
+#include "plugin/history/interconnect.hpp"
 
 #include <algorithm>
 #include <utility>

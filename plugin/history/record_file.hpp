@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "plugin/history/episode_book.hpp"
 #include "plugin/host/state_file.hpp"
-#include "plugin/model/episode_book.hpp"
 
 namespace diskhb::cli {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/host/record_file.hpp"
+#include "plugin/history/record_file.hpp"
 
 #include <fmt/format.h>
 

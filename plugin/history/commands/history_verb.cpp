@@ -4,16 +4,16 @@
 #include <unistd.h>
 
 #include "diskhb/copy.hpp"
-#include "plugin/cli/common/since_option.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/config/host_list.hpp"
 #include "plugin/group/cluster_status.hpp"
 #include "plugin/group/own_record.hpp"
+#include "plugin/history/commands/since_option.hpp"
 #include "plugin/history/history_text.hpp"
 #include "plugin/history/outages.hpp"
+#include "plugin/history/record_file.hpp"
 #include "plugin/history/words.hpp"
 #include "plugin/host/corosync_answer.hpp"
-#include "plugin/host/record_file.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/table.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What a node keeps of its episodes, what it reports of them, and how they reach another node.
-#include "plugin/model/episode_book.hpp"
+#include "plugin/history/episode_book.hpp"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>

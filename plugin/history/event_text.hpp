@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "plugin/control/cluster_output.hpp"
-#include "plugin/model/interconnect.hpp"
+#include "plugin/history/interconnect.hpp"
 
 namespace diskhb::watch {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The events that the state machine `interconnect` reports after input from Corosync. There are
 // three nodes; we are node 1, and link 1 is the ring.
-#include "plugin/model/interconnect.hpp"
+#include "plugin/history/interconnect.hpp"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -9,7 +9,7 @@
 
 #include <chrono>
 
-#include "plugin/model/event_text.hpp"
+#include "plugin/history/event_text.hpp"
 
 namespace diskhb::watch::interconnect_tests {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/model/episode_book.hpp"
+#include "plugin/history/episode_book.hpp"
 
 #include <algorithm>
 #include <span>
