@@ -29,7 +29,7 @@ target_sources(diskhb_cli PRIVATE
 
 add_executable(diskhb_command cli/main.cpp cli/verbs.cpp
     cli/cluster/check_verb.cpp history/commands/history_verb.cpp
-    cli/cluster/drill_verb.cpp cli/cluster/setup_verb.cpp cli/cluster/verdict_verb.cpp cli/cluster/watch_verb.cpp
+    drill/commands/drill_verb.cpp cli/cluster/setup_verb.cpp cli/cluster/verdict_verb.cpp cli/cluster/watch_verb.cpp
     quorum/commands/override_verb.cpp quorum/commands/quorum_verb.cpp cli/report/report_verb.cpp sites/commands/copy_verb.cpp
     cli/ring/maintenance_verb.cpp cli/ring/metrics_verb.cpp ring/commands/ping_verb.cpp cli/ring/status_verb.cpp
     cli/ring/top_verb.cpp volume/commands/capture_verb.cpp volume/commands/dump_verb.cpp volume/commands/format_verb.cpp
@@ -145,7 +145,7 @@ target_sources(diskhb_common PRIVATE
     host/network_record.cpp volume/path_silence.cpp firewall/peer_obstacles.cpp host/programs.cpp volume/relay_scope.cpp host/service_account.cpp
     volume/volume_check.cpp)
 target_sources(diskhb_tools PRIVATE
-    host/daemon_status.cpp host/dlm.cpp volume/tools/key_maker.cpp host/last_drill.cpp pacemaker/facts/pacemaker_answer.cpp
+    host/daemon_status.cpp host/dlm.cpp volume/tools/key_maker.cpp drill/facts/last_drill.cpp pacemaker/facts/pacemaker_answer.cpp
     pacemaker/facts/pacemaker_health.cpp history/record_file.cpp host/remote.cpp host/state_file.cpp)
 target_compile_definitions(diskhb_tools PUBLIC DISKHB_LIBEXEC_DIR="${DISKHB_LIBEXEC_DIR}")
 target_sources(diskhb_common PRIVATE
@@ -168,13 +168,13 @@ target_sources(diskhb_tools PRIVATE history/episode_book.cpp history/event_text.
 target_sources(diskhb_cli PRIVATE
     history/grouping.cpp history/history_text.cpp history/merge.cpp history/outage_story.cpp history/outages.cpp history/present.cpp history/topics.cpp history/words.cpp)
 target_sources(diskhb_cli PRIVATE
-    pacemaker/findings/cib.cpp health/cluster_check.cpp health/cluster_picture.cpp health/dlm_check.cpp health/drill_check.cpp
+    pacemaker/findings/cib.cpp health/cluster_check.cpp health/cluster_picture.cpp health/dlm_check.cpp drill/findings/drill_check.cpp
     health/faults.cpp health/findings.cpp health/maintenance_check.cpp
     health/network_needs.cpp health/host_protection.cpp health/layout.cpp health/layout_gaps.cpp health/protection.cpp quorum/findings/quorum_check.cpp quorum/findings/quorum_waits.cpp traffic/relay/findings/relay_firewall.cpp
     health/reboot_check.cpp volume/findings/seal_check.cpp pacemaker/findings/service_check.cpp health/settings_check.cpp health/setup_check.cpp pacemaker/findings/stonith_check.cpp health/verdict.cpp
     health/warnings.cpp health/watchdog_check.cpp)
 target_sources(diskhb_tools PRIVATE
-    group/corosync_client.cpp group/cut_guard.cpp group/drill_participant.cpp group/network_cut.cpp group/stream_record.cpp group/tcp_streams.cpp)
+    group/corosync_client.cpp drill/watch/cut_guard.cpp drill/watch/drill_participant.cpp drill/watch/network_cut.cpp drill/watch/stream_record.cpp drill/watch/tcp_streams.cpp)
 target_sources(diskhb_cli PRIVATE group/cluster_session.cpp group/cluster_status.cpp group/group_agent.cpp group/own_record.cpp
     group/record_exchange.cpp)
 target_sources(diskhb_cli PRIVATE

@@ -7,7 +7,7 @@
 
 #include "plugin/control/cluster_output.hpp"
 #include "plugin/drill/drill_trace.hpp"
-#include "plugin/health/drill_check.hpp"
+#include "plugin/drill/findings/drill_check.hpp"
 #include "plugin/text/page.hpp"
 
 namespace diskhb::cli {

@@ -9,12 +9,12 @@
 
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/drill/drill_text.hpp"
+#include "plugin/drill/facts/last_drill.hpp"
 #include "plugin/facts/node_survey.hpp"
 #include "plugin/group/cluster_session.hpp"
 #include "plugin/health/findings.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/daemon_status.hpp"
-#include "plugin/host/last_drill.hpp"
 #include "plugin/pacemaker/facts/pacemaker_health.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/path_text.hpp"

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "plugin/group/drill_participant.hpp"
+#include "plugin/drill/watch/drill_participant.hpp"
 
 namespace diskhb::drill {
 

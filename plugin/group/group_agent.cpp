@@ -10,12 +10,12 @@
 #include "plugin/daemon/control_call.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/maintenance.hpp"
+#include "plugin/drill/facts/last_drill.hpp"
 #include "plugin/group/record_exchange.hpp"
 #include "plugin/health/cluster_picture.hpp"
 #include "plugin/host/daemon_status.hpp"
 #include "plugin/host/dlm.hpp"
 #include "plugin/host/drill_mark.hpp"
-#include "plugin/host/last_drill.hpp"
 
 namespace diskhb::cli {
 

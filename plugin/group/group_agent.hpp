@@ -13,10 +13,10 @@
 #include <string>
 #include <vector>
 
+#include "plugin/drill/watch/drill_participant.hpp"
+#include "plugin/drill/watch/network_cut.hpp"
+#include "plugin/drill/watch/tcp_streams.hpp"
 #include "plugin/group/corosync_client.hpp"
-#include "plugin/group/drill_participant.hpp"
-#include "plugin/group/network_cut.hpp"
-#include "plugin/group/tcp_streams.hpp"
 #include "plugin/health/cluster_picture.hpp"
 #include "plugin/history/episode_book.hpp"
 #include "plugin/host/programs.hpp"

@@ -11,7 +11,7 @@
 #include "plugin/corosync/conf/iops_advice.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
-#include "plugin/health/drill_check.hpp"
+#include "plugin/drill/findings/drill_check.hpp"
 #include "plugin/health/protection.hpp"
 #include "plugin/health/reboot_check.hpp"
 #include "plugin/health/warnings.hpp"

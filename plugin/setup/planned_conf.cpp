@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "plugin/health/drill_check.hpp"
+#include "plugin/drill/findings/drill_check.hpp"
 #include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/ring/setup/ring_place.hpp"
 #include "plugin/setup/growth.hpp"

@@ -2,7 +2,7 @@
 # Tests with real Corosync clusters in namespaces (README.md). Most need root. A test has the whole
 # machine unless side_by_side() names it.
 set(plugin ${PROJECT_SOURCE_DIR}/plugin)
-add_executable(cpg_stream programs/cpg_stream.cpp programs/stream_message.cpp ${plugin}/group/stream_record.cpp)
+add_executable(cpg_stream programs/cpg_stream.cpp programs/stream_message.cpp ${plugin}/drill/watch/stream_record.cpp)
 target_include_directories(cpg_stream PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(cpg_stream PRIVATE diskhb_internal PkgConfig::cpg PkgConfig::quorum
     PkgConfig::corosync_common PkgConfig::isal CLI11::CLI11 nlohmann_json::nlohmann_json)

@@ -63,7 +63,7 @@ set(single_threaded
     traffic/relay/relay_test.cpp traffic/routes/route_message_test.cpp traffic/routes/route_policy_test.cpp
     traffic/packet_sender_test.cpp traffic/route_table_test.cpp traffic/route_window_test.cpp
     support/sim_device_test.cpp
-    watch/alarm_gate_test.cpp history/episode_book_test.cpp history/interconnect_test.cpp watch/stream_record_test.cpp
+    watch/alarm_gate_test.cpp history/episode_book_test.cpp history/interconnect_test.cpp drill/stream_record_test.cpp
     health/maintenance_check_test.cpp health/dlm_check_test.cpp pacemaker/cib_test.cpp history/story_test.cpp
     traffic/peers/host_policy_test.cpp traffic/peers/peer_policy_test.cpp traffic/peers/peer_traffic_test.cpp firewall/firewall_test.cpp
     traffic/peers/subnets_test.cpp

@@ -9,7 +9,7 @@
 #include "control/ring_status.hpp"
 #include "plugin/control/episode.hpp"
 #include "plugin/control/quorum_status.hpp"
-#include "plugin/host/last_drill.hpp"
+#include "plugin/drill/facts/last_drill.hpp"
 
 namespace diskhb::cli {
 

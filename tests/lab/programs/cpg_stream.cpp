@@ -25,7 +25,7 @@
 #include <thread>
 #include <vector>
 
-#include "plugin/group/stream_record.hpp"
+#include "plugin/drill/watch/stream_record.hpp"
 #include "stream_message.hpp"
 #include "stream_sender.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/health/drill_check.hpp"
+#include "plugin/drill/findings/drill_check.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

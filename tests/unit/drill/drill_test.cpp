@@ -9,9 +9,9 @@
 
 #include "plugin/drill/drill_script.hpp"
 #include "plugin/drill/drill_text.hpp"
-#include "plugin/group/drill_participant.hpp"
-#include "plugin/group/network_cut.hpp"
-#include "plugin/host/last_drill.hpp"
+#include "plugin/drill/facts/last_drill.hpp"
+#include "plugin/drill/watch/drill_participant.hpp"
+#include "plugin/drill/watch/network_cut.hpp"
 
 namespace diskhb::drill::drill_tests {
 namespace {

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "plan_fixture.hpp"
-#include "plugin/health/drill_check.hpp"
+#include "plugin/drill/findings/drill_check.hpp"
 #include "plugin/setup/conf_agreement.hpp"
 #include "plugin/setup/conf_steps.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/health/drill_check.hpp"
+#include "plugin/drill/findings/drill_check.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

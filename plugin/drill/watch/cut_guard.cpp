@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/group/cut_guard.hpp"
+#include "plugin/drill/watch/cut_guard.hpp"
 
 #include <fmt/format.h>
 #include <poll.h>
@@ -19,7 +19,7 @@
 #include "base/content_of.hpp"
 #include "base/owned_fd.hpp"
 #include "base/write_all.hpp"
-#include "plugin/group/network_cut.hpp"
+#include "plugin/drill/watch/network_cut.hpp"
 #include "plugin/host/child_process.hpp"
 
 namespace diskhb::drill {

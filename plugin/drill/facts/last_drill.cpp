@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/host/last_drill.hpp"
+#include "plugin/drill/facts/last_drill.hpp"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The record of received messages, from which a drill concludes whether it has passed. The record
 // must show every error.
-#include "plugin/group/stream_record.hpp"
+#include "plugin/drill/watch/stream_record.hpp"
 
 #include <gtest/gtest.h>
 

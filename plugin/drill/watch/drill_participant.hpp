@@ -16,7 +16,7 @@
 #include <variant>
 #include <vector>
 
-#include "plugin/group/stream_record.hpp"
+#include "plugin/drill/watch/stream_record.hpp"
 #include "plugin/history/event_text.hpp"
 #include "plugin/model/group_message.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/group/tcp_streams.hpp"
+#include "plugin/drill/watch/tcp_streams.hpp"
 
 #include <netinet/tcp.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/group/network_cut.hpp"
+#include "plugin/drill/watch/network_cut.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -16,7 +16,7 @@
 #include <utility>
 
 #include "base/owned_fd.hpp"
-#include "plugin/group/cut_guard.hpp"
+#include "plugin/drill/watch/cut_guard.hpp"
 #include "plugin/host/child_process.hpp"
 #include "plugin/net/packet.hpp"
 #include "plugin/net/udp_packet.hpp"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/group/stream_record.hpp"
+#include "plugin/drill/watch/stream_record.hpp"
 
 #include <algorithm>
 #include <bit>

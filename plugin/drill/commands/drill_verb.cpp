@@ -4,7 +4,7 @@
 #include "plugin/cli/common/page_file.hpp"
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/drill/drill_run.hpp"
-#include "plugin/group/network_cut.hpp"
+#include "plugin/drill/watch/network_cut.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/group/drill_participant.hpp"
+#include "plugin/drill/watch/drill_participant.hpp"
 
 #include <fmt/format.h>
 
