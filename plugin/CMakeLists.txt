@@ -12,7 +12,7 @@ target_link_libraries(diskhb_common
     tomlplusplus::tomlplusplus nlohmann_json::nlohmann_json PkgConfig::votequorum PkgConfig::quorum
     PkgConfig::cmap PkgConfig::cfg PkgConfig::cpg PkgConfig::corosync_common PkgConfig::qb ${CMAKE_DL_LIBS}
     PRIVATE CLI11::CLI11 PkgConfig::systemd)
-# The command's sources that need nothing of plugin/health, and the others.
+# The command's sources that need nothing of plugin/status/findings, and the others.
 add_library(diskhb_tools STATIC)
 target_link_libraries(diskhb_tools PUBLIC diskhb_common PRIVATE PkgConfig::blkid PkgConfig::isal PkgConfig::xml)
 add_library(diskhb_cli STATIC)
@@ -21,18 +21,18 @@ target_link_libraries(diskhb_cli PUBLIC diskhb_tools)
 # The largest targets come first, so that no processor idles at the end of the build.
 target_sources(diskhb_cli PRIVATE
     volume/commands/copy_lag.cpp cli/common/page_file.cpp history/commands/since_option.cpp
-    quorum/commands/quorum_status_text.cpp quorum/commands/volume_change.cpp cli/report/local_report.cpp
-    cli/report/report_archive.cpp cli/report/saved_decisions.cpp cli/report/secret_filter.cpp
-    sites/commands/copy_attributes.cpp cli/ring/metrics.cpp
-    traffic/commands/peer_text.cpp traffic/commands/route_text.cpp cli/ring/top.cpp volume/commands/capture_file.cpp
+    quorum/commands/quorum_status_text.cpp quorum/commands/volume_change.cpp status/commands/local_report.cpp
+    status/commands/report_archive.cpp status/commands/saved_decisions.cpp status/commands/secret_filter.cpp
+    sites/commands/copy_attributes.cpp status/commands/metrics.cpp
+    traffic/commands/peer_text.cpp traffic/commands/route_text.cpp status/commands/top.cpp volume/commands/capture_file.cpp
     volume/commands/measure_page.cpp volume/commands/pcapng.cpp volume/commands/slot_capture.cpp)
 
 add_executable(diskhb_command cli/main.cpp cli/verbs.cpp
-    cli/cluster/check_verb.cpp history/commands/history_verb.cpp
-    drill/commands/drill_verb.cpp cli/cluster/setup_verb.cpp cli/cluster/verdict_verb.cpp cli/cluster/watch_verb.cpp
-    quorum/commands/override_verb.cpp quorum/commands/quorum_verb.cpp cli/report/report_verb.cpp sites/commands/copy_verb.cpp
-    cli/ring/maintenance_verb.cpp cli/ring/metrics_verb.cpp ring/commands/ping_verb.cpp cli/ring/status_verb.cpp
-    cli/ring/top_verb.cpp volume/commands/capture_verb.cpp volume/commands/dump_verb.cpp volume/commands/format_verb.cpp
+    status/commands/check_verb.cpp history/commands/history_verb.cpp
+    drill/commands/drill_verb.cpp cli/cluster/setup_verb.cpp status/commands/verdict_verb.cpp status/commands/watch_verb.cpp
+    quorum/commands/override_verb.cpp quorum/commands/quorum_verb.cpp status/commands/report_verb.cpp sites/commands/copy_verb.cpp
+    status/commands/maintenance_verb.cpp status/commands/metrics_verb.cpp ring/commands/ping_verb.cpp status/commands/status_verb.cpp
+    status/commands/top_verb.cpp volume/commands/capture_verb.cpp volume/commands/dump_verb.cpp volume/commands/format_verb.cpp
     volume/commands/info_verb.cpp volume/commands/measure_verb.cpp volume/commands/slot_verb.cpp)
 set_target_properties(diskhb_command PROPERTIES OUTPUT_NAME diskhb)
 target_link_libraries(diskhb_command PRIVATE diskhb_cli CLI11::CLI11)
@@ -145,7 +145,7 @@ target_sources(diskhb_common PRIVATE
     host/network_record.cpp volume/path_silence.cpp firewall/peer_obstacles.cpp host/programs.cpp volume/relay_scope.cpp host/service_account.cpp
     volume/volume_check.cpp)
 target_sources(diskhb_tools PRIVATE
-    host/daemon_status.cpp host/dlm.cpp volume/tools/key_maker.cpp drill/facts/last_drill.cpp pacemaker/facts/pacemaker_answer.cpp
+    status/facts/daemon_status.cpp status/facts/dlm.cpp volume/tools/key_maker.cpp drill/facts/last_drill.cpp pacemaker/facts/pacemaker_answer.cpp
     pacemaker/facts/pacemaker_health.cpp history/record_file.cpp host/remote.cpp host/state_file.cpp)
 target_compile_definitions(diskhb_tools PUBLIC DISKHB_LIBEXEC_DIR="${DISKHB_LIBEXEC_DIR}")
 target_sources(diskhb_common PRIVATE
@@ -162,26 +162,26 @@ target_sources(diskhb_ringd_choice PRIVATE
     notes/network_view.cpp pacemaker/policy/outage_cleanup.cpp notes/path_view.cpp pacemaker/policy/standby_policy.cpp)
 target_sources(diskhb_tools PRIVATE pacemaker/policy/action_episodes.cpp pacemaker/policy/agent_values.cpp pacemaker/policy/attribute_policy.cpp)
 target_sources(diskhb_common PRIVATE firewall/firewall.cpp firewall/firewall_rule.cpp)
-target_sources(diskhb_tools PRIVATE history/episode_book.cpp history/event_text.cpp model/group_message.cpp history/interconnect.cpp
+target_sources(diskhb_tools PRIVATE history/episode_book.cpp history/event_text.cpp status/findings/group_message.cpp history/interconnect.cpp
     pacemaker/cib/pacemaker_agents.cpp
     pacemaker/cib/pacemaker_fencing.cpp pacemaker/cib/pacemaker_nodes.cpp pacemaker/cib/pacemaker_resources.cpp pacemaker/cib/stop_timeouts.cpp volume/storage_facts.cpp pacemaker/cib/xml.cpp)
 target_sources(diskhb_cli PRIVATE
     history/grouping.cpp history/history_text.cpp history/merge.cpp history/outage_story.cpp history/outages.cpp history/present.cpp history/topics.cpp history/words.cpp)
 target_sources(diskhb_cli PRIVATE
-    pacemaker/findings/cib.cpp health/cluster_check.cpp health/cluster_picture.cpp health/dlm_check.cpp drill/findings/drill_check.cpp
-    health/faults.cpp health/findings.cpp health/maintenance_check.cpp
-    health/network_needs.cpp health/host_protection.cpp health/layout.cpp health/layout_gaps.cpp health/protection.cpp quorum/findings/quorum_check.cpp quorum/findings/quorum_waits.cpp traffic/relay/findings/relay_firewall.cpp
-    health/reboot_check.cpp volume/findings/seal_check.cpp pacemaker/findings/service_check.cpp health/settings_check.cpp health/setup_check.cpp pacemaker/findings/stonith_check.cpp health/verdict.cpp
-    health/warnings.cpp health/watchdog_check.cpp)
+    pacemaker/findings/cib.cpp status/findings/cluster_check.cpp status/findings/cluster_picture.cpp status/findings/dlm_check.cpp drill/findings/drill_check.cpp
+    status/findings/faults.cpp status/findings/findings.cpp status/findings/maintenance_check.cpp
+    status/findings/network_needs.cpp status/findings/host_protection.cpp status/findings/layout.cpp status/findings/layout_gaps.cpp status/findings/protection.cpp quorum/findings/quorum_check.cpp quorum/findings/quorum_waits.cpp traffic/relay/findings/relay_firewall.cpp
+    status/findings/reboot_check.cpp volume/findings/seal_check.cpp pacemaker/findings/service_check.cpp status/findings/settings_check.cpp status/findings/setup_check.cpp pacemaker/findings/stonith_check.cpp status/findings/verdict.cpp
+    status/findings/warnings.cpp status/findings/watchdog_check.cpp)
 target_sources(diskhb_tools PRIVATE
-    group/corosync_client.cpp drill/watch/cut_guard.cpp drill/watch/drill_participant.cpp drill/watch/network_cut.cpp drill/watch/stream_record.cpp drill/watch/tcp_streams.cpp)
-target_sources(diskhb_cli PRIVATE group/cluster_session.cpp group/cluster_status.cpp group/group_agent.cpp group/own_record.cpp
-    group/record_exchange.cpp)
+    status/group/corosync_client.cpp drill/watch/cut_guard.cpp drill/watch/drill_participant.cpp drill/watch/network_cut.cpp drill/watch/stream_record.cpp drill/watch/tcp_streams.cpp)
+target_sources(diskhb_cli PRIVATE status/group/cluster_session.cpp status/group/cluster_status.cpp status/group/group_agent.cpp status/group/own_record.cpp
+    status/group/record_exchange.cpp)
 target_sources(diskhb_cli PRIVATE
-    facts/cluster_survey.cpp facts/network_users.cpp facts/node_survey.cpp quorum/facts/quorum_survey.cpp pacemaker/facts/service_survey.cpp
-    facts/protection_survey.cpp traffic/relay/facts/relay_survey.cpp facts/start_survey.cpp)
-target_sources(diskhb_tools PRIVATE watch/alarm_gate.cpp watch/event_hook.cpp)
-target_sources(diskhb_cli PRIVATE watch/action_event.cpp watch/level_server.cpp watch/record_keeper.cpp watch/record_store.cpp watch/watcher.cpp)
+    status/facts/cluster_survey.cpp status/facts/network_users.cpp status/facts/node_survey.cpp quorum/facts/quorum_survey.cpp pacemaker/facts/service_survey.cpp
+    status/facts/protection_survey.cpp traffic/relay/facts/relay_survey.cpp status/facts/start_survey.cpp)
+target_sources(diskhb_tools PRIVATE status/watch/alarm_gate.cpp status/watch/event_hook.cpp)
+target_sources(diskhb_cli PRIVATE status/watch/action_event.cpp status/watch/level_server.cpp status/watch/record_keeper.cpp status/watch/record_store.cpp status/watch/watcher.cpp)
 target_sources(diskhb_tools PRIVATE drill/drill_page.cpp drill/drill_script.cpp drill/drill_text.cpp drill/drill_trace.cpp)
 target_sources(diskhb_cli PRIVATE drill/drill_run.cpp)
 target_sources(diskhb_cli PRIVATE

@@ -7,11 +7,11 @@
 #include <filesystem>
 
 #include "base/content_of.hpp"
-#include "plugin/facts/cluster_survey.hpp"
-#include "plugin/group/group_agent.hpp"
 #include "plugin/host/remote.hpp"
 #include "plugin/host/service_account.hpp"
 #include "plugin/quorum/setup/setup_quorum.hpp"
+#include "plugin/status/facts/cluster_survey.hpp"
+#include "plugin/status/group/group_agent.hpp"
 #include "plugin/volume/tools/key_maker.hpp"
 #include "plugin/volume/tools/volume_access.hpp"
 

@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "plugin/config/host_config.hpp"
-#include "plugin/facts/node_survey.hpp"
 #include "plugin/firewall/firewall.hpp"
-#include "plugin/health/layout_gaps.hpp"
 #include "plugin/net/network_use.hpp"
 #include "plugin/quorum/findings/quorum_check.hpp"
 #include "plugin/setup/conf_edit.hpp"
+#include "plugin/status/facts/node_survey.hpp"
+#include "plugin/status/findings/layout_gaps.hpp"
 #include "plugin/traffic/relay/findings/relay_interface.hpp"
 
 namespace diskhb::cli {

@@ -4,13 +4,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "plugin/facts/start_survey.hpp"
 #include "plugin/quorum/facts/quorum_survey.hpp"
 #include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/ring/setup/former_rings.hpp"
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/setup_steps.hpp"
 #include "plugin/setup/wanted_layout.hpp"
+#include "plugin/status/facts/start_survey.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -8,12 +8,12 @@
 #include "plugin/config/ring_config.hpp"
 #include "plugin/corosync/conf/iops_advice.hpp"
 #include "plugin/firewall/setup/firewall_plan.hpp"
-#include "plugin/health/warnings.hpp"
-#include "plugin/health/watchdog_check.hpp"
 #include "plugin/pacemaker/setup/service_plan.hpp"
 #include "plugin/quorum/facts/quorum_survey.hpp"
 #include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/setup/planned_conf.hpp"
+#include "plugin/status/findings/warnings.hpp"
+#include "plugin/status/findings/watchdog_check.hpp"
 #include "plugin/traffic/relay/setup/relay_plan.hpp"
 
 namespace diskhb::cli {

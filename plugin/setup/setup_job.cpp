@@ -7,7 +7,6 @@
 
 #include "base/crc32c.hpp"
 #include "plugin/control/quorum_status.hpp"
-#include "plugin/facts/cluster_survey.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/file.hpp"
 #include "plugin/host/programs.hpp"
@@ -20,6 +19,7 @@
 #include "plugin/setup/team.hpp"
 #include "plugin/setup/wanted_layout.hpp"
 #include "plugin/sites/setup/sites.hpp"
+#include "plugin/status/facts/cluster_survey.hpp"
 #include "plugin/text/interrupt.hpp"
 #include "plugin/text/waiting.hpp"
 #include "plugin/volume/setup/volume_survey.hpp"

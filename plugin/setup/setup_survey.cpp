@@ -7,8 +7,6 @@
 
 #include "plugin/config/host_list.hpp"
 #include "plugin/daemon/maintenance.hpp"
-#include "plugin/facts/cluster_survey.hpp"
-#include "plugin/facts/network_users.hpp"
 #include "plugin/firewall/firewall_reader.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/host/programs.hpp"
@@ -20,6 +18,8 @@
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/node_supply.hpp"
 #include "plugin/setup/plan_obstacles.hpp"
+#include "plugin/status/facts/cluster_survey.hpp"
+#include "plugin/status/facts/network_users.hpp"
 #include "plugin/text/waiting.hpp"
 #include "plugin/traffic/relay/facts/relay_survey.hpp"
 #include "plugin/volume/setup/volume_survey.hpp"

@@ -102,13 +102,13 @@ add_fuzz_targets(packet_parsers EDITS 200000
 add_fuzz_targets(group_parsers EDITS 100000
     TARGETS group_message quorum_word
     SOURCES group_fuzz.cpp
-    PARSERS plugin/model/group_message.cpp plugin/quorum/lease/volume_relation.cpp
+    PARSERS plugin/status/findings/group_message.cpp plugin/quorum/lease/volume_relation.cpp
         plugin/quorum/vote/word_exchange.cpp)
 
 add_fuzz_targets(json_parsers EDITS 30000 DICTIONARY json.dict
     TARGETS watch_note team_message route_message copy_message control_request quorum_request
     SOURCES json_fuzz.cpp
-    PARSERS diskhb/control/control_request.cpp plugin/daemon/control_reply.cpp plugin/host/daemon_status.cpp
+    PARSERS diskhb/control/control_request.cpp plugin/daemon/control_reply.cpp plugin/status/facts/daemon_status.cpp
         plugin/quorum/quorum_status.cpp plugin/sites/copy_message.cpp plugin/traffic/routes/route_message.cpp)
 
 add_fuzz_targets(replay_parsers EDITS 30000

@@ -7,15 +7,15 @@ set(single_threaded
     channel/payload_store_test.cpp channel/session_test.cpp channel/wire_test.cpp
     drill/drill_check_test.cpp drill/page_test.cpp
     setup/layout_test.cpp setup/removal_plan_test.cpp setup/setup_plan_test.cpp setup/setup_quorum_test.cpp
-    setup/service_plan_test.cpp pacemaker/service_check_test.cpp health/settings_check_test.cpp
-    health/warnings_test.cpp health/watchdog_check_test.cpp setup/firewall_plan_test.cpp
+    setup/service_plan_test.cpp pacemaker/service_check_test.cpp status/settings_check_test.cpp
+    status/warnings_test.cpp status/watchdog_check_test.cpp setup/firewall_plan_test.cpp
     setup/way_out_test.cpp
-    setup/plan_property_test.cpp setup/conf_edit_test.cpp health/host_protection_test.cpp health/protection_test.cpp
-    volume/copy_lag_test.cpp history/since_option_test.cpp text/text_test.cpp health/verdict_test.cpp
+    setup/plan_property_test.cpp setup/conf_edit_test.cpp status/host_protection_test.cpp status/protection_test.cpp
+    volume/copy_lag_test.cpp history/since_option_test.cpp text/text_test.cpp status/verdict_test.cpp
     text/version_text_test.cpp
     quorum/quorum_check_test.cpp quorum/quorum_report_test.cpp
     quorum/volume_change_test.cpp
-    cli/report/report_test.cpp
+    status/report_test.cpp
     sites/copy_attributes_test.cpp
     volume/path_silence_test.cpp volume/slot_capture_test.cpp
     volume/slot_plan_test.cpp volume/slot_report_test.cpp
@@ -63,8 +63,8 @@ set(single_threaded
     traffic/relay/relay_test.cpp traffic/routes/route_message_test.cpp traffic/routes/route_policy_test.cpp
     traffic/packet_sender_test.cpp traffic/route_table_test.cpp traffic/route_window_test.cpp
     support/sim_device_test.cpp
-    watch/alarm_gate_test.cpp history/episode_book_test.cpp history/interconnect_test.cpp drill/stream_record_test.cpp
-    health/maintenance_check_test.cpp health/dlm_check_test.cpp pacemaker/cib_test.cpp history/story_test.cpp
+    status/alarm_gate_test.cpp history/episode_book_test.cpp history/interconnect_test.cpp drill/stream_record_test.cpp
+    status/maintenance_check_test.cpp status/dlm_check_test.cpp pacemaker/cib_test.cpp history/story_test.cpp
     traffic/peers/host_policy_test.cpp traffic/peers/peer_policy_test.cpp traffic/peers/peer_traffic_test.cpp firewall/firewall_test.cpp
     traffic/peers/subnets_test.cpp
     engine/poll_budget_test.cpp corosync/conf/iops_advice_test.cpp log/skip_tally_test.cpp
@@ -99,12 +99,12 @@ set(threaded
     sites/copy_network_test.cpp sites/copy_runner_test.cpp
     sites/copy_service_test.cpp
     ring/tunnel_test.cpp
-    watch/event_hook_test.cpp watch/record_store_test.cpp)
+    status/event_hook_test.cpp status/record_store_test.cpp)
 add_executable(unit_tests ${threaded})
 add_executable(single_threaded_tests ${single_threaded})
 # Folders that use the same templates are compiled as one. So each source has a namespace of its own.
 set(library_folders base channel copy device format log support)
-set(command_folders cli drill health history setup text volume watch)
+set(command_folders drill history setup status text volume)
 foreach(source ${single_threaded})
     string(REPLACE / ";" parts ${source})
     list(GET parts 0 group)

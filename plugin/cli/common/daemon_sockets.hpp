@@ -12,7 +12,7 @@
 #include "plugin/cli/common/verbs.hpp"
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/daemon/maintenance.hpp"
-#include "plugin/host/daemon_status.hpp"
+#include "plugin/status/facts/daemon_status.hpp"
 #include "plugin/text/json_output.hpp"
 
 namespace diskhb::cli {

@@ -14,7 +14,7 @@
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/history/event_text.hpp"
 #include "plugin/history/interconnect.hpp"
-#include "plugin/model/group_message.hpp"
+#include "plugin/status/findings/group_message.hpp"
 
 namespace diskhb::cli {
 

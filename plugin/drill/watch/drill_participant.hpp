@@ -18,7 +18,7 @@
 
 #include "plugin/drill/watch/stream_record.hpp"
 #include "plugin/history/event_text.hpp"
-#include "plugin/model/group_message.hpp"
+#include "plugin/status/findings/group_message.hpp"
 
 namespace diskhb::drill {
 

@@ -11,9 +11,9 @@
 #include <filesystem>
 
 #include "plugin/control/pacemaker_status.hpp"
-#include "plugin/host/daemon_status.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/pacemaker/policy/action_episodes.hpp"
+#include "plugin/status/facts/daemon_status.hpp"
 #include "plugin/text/reply_text.hpp"
 #include "plugin/text/text.hpp"
 

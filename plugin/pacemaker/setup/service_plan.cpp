@@ -4,10 +4,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "plugin/health/warnings.hpp"
 #include "plugin/pacemaker/findings/cib.hpp"
 #include "plugin/pacemaker/findings/service_check.hpp"
 #include "plugin/setup/wanted_layout.hpp"
+#include "plugin/status/findings/warnings.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -13,8 +13,8 @@
 
 #include "format/superblock.hpp"
 #include "plugin/control/quorum_status.hpp"
-#include "plugin/health/findings.hpp"
 #include "plugin/quorum/keys/quorum_config.hpp"
+#include "plugin/status/findings/findings.hpp"
 #include "plugin/volume/storage_facts.hpp"
 
 namespace diskhb::cli {

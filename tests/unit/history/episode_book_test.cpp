@@ -5,8 +5,8 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
-#include "plugin/group/record_exchange.hpp"
-#include "plugin/watch/action_event.hpp"
+#include "plugin/status/group/record_exchange.hpp"
+#include "plugin/status/watch/action_event.hpp"
 
 namespace diskhb::watch::episode_book_tests {
 namespace {

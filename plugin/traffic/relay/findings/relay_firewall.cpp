@@ -6,7 +6,7 @@
 #include <net/if.h>
 
 #include "base/printable.hpp"
-#include "plugin/health/findings.hpp"
+#include "plugin/status/findings/findings.hpp"
 
 namespace diskhb::cli {
 

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "plugin/health/warnings.hpp"
+#include "plugin/status/findings/warnings.hpp"
 
 namespace diskhb::cli {
 

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/status/commands/secret_filter.hpp"
+
+#include <algorithm>
+#include <cctype>
+
+namespace diskhb::cli {
+namespace {
+
+constexpr auto no_secret = std::string_view::npos;
+constexpr std::string_view between_words = " \t\r\n,\"'\\[]";
+constexpr const char* removal_mark = " (removed)";
+
+// Removes the first word from the text, and returns it.
+std::string_view take_word(std::string_view& text) {
+    text.remove_prefix(std::min(text.size(), text.find_first_not_of(between_words)));
+    const auto word = text.substr(0, text.find_first_of(between_words));
+    text.remove_prefix(word.size());
+    return word;
+}
+
+bool is_secret_name(std::string_view name) {
+    return name == "key" || name.ends_with("_key") || name.starts_with("exec_") ||
+           name.find("passw") != no_secret || name.find("secret") != no_secret;
+}
+
+// Finds the value in "key: VALUE", "password = VALUE" and cmap's "totem.key (str) = VALUE".
+std::size_t find_secret_value(std::string_view line) {
+    std::string name;
+    for (std::size_t at = 0; at < line.size(); ++at) {
+        const auto each = static_cast<unsigned char>(line[at]);
+        if (std::isalnum(each) != 0 || each == '_') {
+            name += static_cast<char>(std::tolower(each));
+        } else if (is_secret_name(name)) {
+            const auto sign = line.find_first_of(":=", at);
+            return sign == no_secret ? no_secret : sign + 1;
+        } else {
+            name.clear();
+        }
+    }
+    return no_secret;
+}
+
+}  // namespace
+
+std::string secret_filter::add_command(std::string_view command) {
+    std::string program(take_word(command));
+    if (const auto argument = take_word(command); !argument.empty()) {
+        commands_.emplace_back(program, argument);
+        program += removal_mark;
+    }
+    return program.starts_with('/') ? program : removal_mark;  // it may be NAME=SECRET
+}
+
+std::size_t secret_filter::find_arguments(std::string_view line) const {
+    auto first = no_secret;
+    for (const auto& [program, argument] : commands_) {
+        for (auto at = line.find(program); at != no_secret; at = line.find(program, at + 1)) {
+            auto rest = line.substr(at + program.size());
+            if (take_word(rest).starts_with(argument)) {
+                first = std::min(first, at + program.size());
+            }
+        }
+    }
+    return first;
+}
+
+std::string secret_filter::apply(std::string_view text) const {
+    std::string clean;
+    for (std::size_t at = 0; at < text.size();) {
+        const auto line = text.substr(at, text.find('\n', at) - at);
+        const auto secret = std::min(find_secret_value(line), find_arguments(line));
+        clean += line.substr(0, secret);
+        clean += secret == no_secret ? "" : removal_mark;
+        clean += text.substr(at + line.size(), 1);
+        at += line.size() + 1;
+    }
+    return clean;
+}
+
+}  // namespace diskhb::cli

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/status/facts/cluster_survey.hpp"
+
+#include "plugin/config/host_list.hpp"
+#include "plugin/host/corosync_answer.hpp"
+#include "plugin/quorum/keys/quorum_config.hpp"
+#include "plugin/status/facts/daemon_status.hpp"
+#include "plugin/status/group/cluster_status.hpp"
+
+namespace diskhb::cli {
+
+local_answers ask_here(const host_config& config, const corosync::corosync_conf& conf,
+                       const std::string& socket) {
+    local_answers found;
+    auto& picture = found.cluster;
+    picture.cluster_name = conf.totem.cluster_name;
+    picture.wants_vote = conf.has_our_device();
+    picture.is_unfinished = quorumd::has_plan(conf.path);
+    for (const auto& node : conf.nodes) {
+        picture.names[node.node_id] = node.name;
+    }
+    try {
+        found.daemon = ask_status_if_any<control::ring_daemon_status>(socket);
+    } catch (const setup_error& problem) {
+        found.daemon.problem = problem.what();
+        picture.silence = {finding::severity::unknown, problem.what(), "", "ring"};
+    }
+    try {
+        const auto links = ask_corosync();
+        picture.votes = ask_votes(links);
+        found.links = links;
+    } catch (const setup_error& problem) {
+        const bool is_denied = problem.exit_code() == exit_permission;
+        picture.silence = {is_denied ? finding::severity::unknown : finding::severity::error,
+                           problem.what(), "", "quorum"};
+    }
+    picture.wants_vote |= conf.nodes.empty() && picture.votes && picture.votes->has_device;
+    if (picture.wants_vote && config.text) {
+        picture.quorum = ask_status_if_any<control::quorum_daemon_status>(config.quorum_socket(),
+                                                                          std::chrono::seconds(1))
+                             .status;
+    }
+    if (found.daemon.status && found.daemon.status->paths) {
+        picture.evidence = found.daemon.status->paths->evidence;
+    }
+    add_own_sight(picture, found.daemon, found.links.value_or(corosync::link_report()),
+                  config.links());
+    return found;
+}
+
+void ask_others(cluster_picture& picture, const host_config& config, const std::string& socket,
+                std::chrono::seconds for_checks) {
+    try {
+        auto told = picture.silence ? cluster_picture() : ask_cluster(config, socket, for_checks);
+        picture.views.merge(told.views);
+        told.notes.erase(picture.local_node_id);
+        told.notes.merge(picture.notes);
+        picture.notes = std::move(told.notes);
+        picture.dlm.merge(told.dlm);
+        picture.records = std::move(told.records);
+    } catch (const setup_error&) {
+        // What the others know stays unknown.
+    }
+}
+
+cluster_picture survey_cluster(const host_config& config, const std::string& socket) {
+    auto picture = ask_here(config, daemon::read_node_file(config.corosync_conf), socket).cluster;
+    ask_others(picture, config, socket);
+    return picture;
+}
+
+}  // namespace diskhb::cli

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Gathers the cluster_picture. Not thread-safe.
+#pragma once
+
+#include "plugin/config/host_config.hpp"
+#include "plugin/status/findings/cluster_picture.hpp"
+
+namespace diskhb::cli {
+
+// What this node's Corosync and diskhbd say. What they do not say is part of the result.
+struct local_answers {
+    ring_answer daemon;
+    std::optional<corosync::link_report> links;
+    cluster_picture cluster;  // with this node's own sight
+};
+local_answers ask_here(const host_config& config, const corosync::corosync_conf& conf,
+                       const std::string& socket);
+
+// Adds what diskhb-watch says on the other nodes, where it runs. Not for a process that has joined
+// its process group, such as a drill.
+void ask_others(cluster_picture& picture, const host_config& config, const std::string& socket,
+                std::chrono::seconds for_checks = {});  // see ask_cluster()
+
+// Both. Throws setup_error if corosync.conf cannot be read.
+cluster_picture survey_cluster(const host_config& config, const std::string& socket);
+
+}  // namespace diskhb::cli

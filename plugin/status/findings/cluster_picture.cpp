@@ -1,0 +1,333 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/status/findings/cluster_picture.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "format/program_version.hpp"
+#include "plugin/control/answers.hpp"
+#include "plugin/corosync/conf/link_roles.hpp"
+#include "plugin/status/findings/verdict.hpp"
+#include "plugin/text/path_text.hpp"
+#include "plugin/volume/findings/seal_check.hpp"
+
+namespace diskhb::cli {
+namespace {
+
+bool is_in_use(const control::route_status& route) {
+    return route.way == "ring" ||
+           (route.carried_for &&
+            std::ranges::any_of(*route.carried_for, &control::carried_node::now));
+}
+
+std::string ring_use_of(const control::ring_daemon_status& status) {
+    if (status.relay && !status.relay->ports.empty()) {
+        return relay_text(status.relay->ports.front()) + "; repair that NIC";
+    }
+    if (const auto route = std::ranges::find_if(status.routes, is_in_use);
+        route != status.routes.end()) {
+        return fmt::format("route {} uses the ring now; repair its gateway", route->name);
+    }
+    for (const auto& path : status.peers.value_or(control::peers_status()).paths) {
+        if (path.way == "ring") {
+            return fmt::format("traffic to {} uses the ring now; {}repair that network",
+                               path.address,
+                               corosync::is_usual_ring_address(path.address)
+                                   ? "if that is a former ring, run diskhb setup --apply, or else "
+                                   : "");
+        }
+    }
+    return {};
+}
+
+// diskhbd remembers a loss for some time, also of a network that has since failed altogether.
+bool is_faulty_but_up(const control::node_path_status& path, const corosync::link_report& links) {
+    const auto node = std::ranges::find(links.others, path.node, &corosync::node_links::node_id);
+    return std::ranges::any_of(path.avoided_links, [&](unsigned link) {
+        return node == links.others.end() || link >= node->links.size() ||
+               node->links[link].connected;
+    });
+}
+
+node_facts facts_in(const ring_answer& daemon, const corosync::link_report& links,
+                    const std::vector<unsigned>& ring_links) {
+    if (daemon.status && !daemon.status->rings.empty()) {
+        return facts_of(*daemon.status, links, "");
+    }
+    std::vector<ring_facts> rings(ring_links.size());
+    for (std::size_t index = 0; index < rings.size(); ++index) {
+        rings[index].link = ring_links[index];
+    }
+    return facts_without_daemon(rings, links, daemon.problem);
+}
+
+std::vector<std::string> relay_findings(const control::ring_daemon_status& status) {
+    const auto relay = status.relay.value_or(control::relay_status());
+    std::vector<std::string> found;
+    for (const auto& port : relay.ports) {
+        if (!port.addresses.empty()) {
+            found.push_back(fmt::format("{}, which has lost the NIC of {}; repair it",
+                                        relay_text(port), port.addresses.front()));
+        }
+        if (!port.shortfall.empty()) {
+            found.push_back(fmt::format("the relay does not serve all clients of {}: {}", port.name,
+                                        port.shortfall));
+        }
+    }
+    for (const auto& problem : relay.problems) {
+        found.push_back(status.name + ": " + problem);
+    }
+    return found;
+}
+
+std::string copy_fault_of(const control::ring_status& ring) {
+    if (ring.state != "running") {
+        return {};
+    }
+    if (ring.copy.state == "no_daemon") {
+        return "the copy to the other site has stopped: diskhb-copyd does not do it; run systemctl "
+               "restart diskhb-copyd there";
+    }
+    const auto error = ring.copy.error.value_or("");
+    const double limit_ms =
+        ring.read_deadline_ms.value_or(0) > 0 ? ring.read_deadline_ms.value_or(0) : ring.ttl_ms;
+    if (const double behind_ms = ring.copy.behind_ms.value_or(0);
+        error.empty() && behind_ms > limit_ms) {
+        return fmt::format(
+            "the copy to the other site is {:.1f} s late; check the link between the arrays",
+            behind_ms / 1000);
+    }
+    return error.empty() ? "" : "the copy to the other site fails: " + error;
+}
+
+// The medians cover a quarter of an hour, and so hide a volume that has just become slow.
+double slow_volume_ms_of(const control::ring_daemon_status& status) {
+    constexpr double slow_request_ms = 100;
+    constexpr double slow_lag_ms = 500;
+    double slowest_ms = 0;
+    for (const auto& ring : status.rings) {
+        const double request_ms = std::max({ring.io_pending_ms, ring.write_latency_us_p99 / 1000,
+                                            ring.read_latency_us_p99 / 1000});
+        slowest_ms = std::max(slowest_ms, request_ms >= slow_request_ms ? request_ms : 0);
+        for (const auto& peer : ring.peers) {
+            const double lag_ms = peer.lag_us_recent_most.value_or(0) / 1000;
+            slowest_ms = std::max(slowest_ms, lag_ms >= slow_lag_ms ? lag_ms : 0);
+        }
+    }
+    return slowest_ms;
+}
+
+std::vector<control::lost_link> lost_links_of(const control::ring_daemon_status& status,
+                                              const corosync::link_report& links) {
+    std::vector<control::lost_link> lost;
+    for (const auto& node : links.others) {
+        // knet loses the links of closed rings one after the other.
+        if (std::ranges::any_of(node_paths(status), [&](const auto& path) {
+                return path.node == node.node_id && is_closed(path);
+            })) {
+            continue;
+        }
+        const auto is_up = [&](const control::ring_status& ring) {
+            return ring.link < node.links.size() && node.links[ring.link].connected;
+        };
+        for (const auto& ring : status.rings) {
+            // A link that Corosync lacks is a gap.
+            if (!is_up(ring) && ring.link < node.links.size() && node.links[ring.link].enabled &&
+                std::ranges::any_of(status.rings, is_up)) {
+                lost.push_back({node.node_id, ring.link, ring.interface});
+            }
+        }
+    }
+    return lost;
+}
+
+}  // namespace
+
+// Corosync also has the vote by count or by an override, which says nothing about the disk.
+answer cluster_picture::disk_vote(std::uint32_t node_id) const {
+    if (!votes || !votes->has_device || !votes->has_vote(node_id)) {
+        return answer::no;
+    }
+    if (!quorum || (!quorum->ready && node_id != local_node_id)) {
+        return answer::unknown;
+    }
+    const auto node = std::ranges::find(quorum->nodes, node_id, &control::quorum_node::node);
+    const bool is_heard =
+        node != quorum->nodes.end() && node->state != "silent" && node->state != "stopped";
+    if (quorum->mode != "tie-breaker" && quorum->vote.basis != "word" &&
+        quorum->vote.basis != "count") {
+        // The vote in a block lags behind Corosync's.
+        return is_heard ? answer::yes : answer::unknown;
+    }
+    return is_heard && node->vote == "yes" ? answer::yes : answer::no;
+}
+
+fault_list faults_of(const cluster_picture& picture) {
+    using enum fault_kind;
+    fault_list found;
+    for (const auto& [node_id, view] : picture.views) {
+        found.add(node_id, view);
+    }
+    for (const auto& [node_id, note] : picture.notes) {
+        for (const std::uint32_t other : note.late) {
+            found.add({late, node_id, other});
+        }
+        for (const auto& lost : note.lost_links) {
+            found.add({lost_link, node_id, lost.node, lost.interface});
+        }
+    }
+    const auto own = picture.local_node_id;
+    const auto& votes = picture.votes;
+    for (const auto& [node_id, name] : picture.names) {
+        const bool is_reached = node_id == own ||
+                                found.reach(own, node_id, no_network) == answer::yes ||
+                                found.reach(own, node_id, no_link) == answer::yes;
+        if (votes ? !votes->members.contains(node_id) : !is_reached) {
+            found.add({absent, node_id});
+        } else if (votes && picture.wants_vote && picture.disk_vote(node_id) == answer::no) {
+            found.add({no_vote, node_id});
+        }
+    }
+    if (votes && !votes->is_quorate) {
+        found.add({no_quorum, own});
+    }
+    return found;
+}
+
+drill::view view_of(const ring_answer& daemon, const corosync::link_report& links,
+                    const std::vector<unsigned>& ring_links) {
+    return view_of(facts_in(daemon, links, ring_links));
+}
+
+control::node_note note_of(const ring_answer& daemon, const corosync::link_report& links) {
+    control::node_note note;
+    if (!daemon.status) {
+        return note;
+    }
+    const auto& status = *daemon.status;
+    note.ring_use = ring_use_of(status);
+    std::vector<control::node_path_status> chosen;
+    for (const auto& path : node_paths(status)) {
+        if (path.ring_stands_back) {
+            chosen.push_back(path);
+        } else if (is_faulty_but_up(path, links)) {
+            chosen.push_back(path);
+            note.faulty.push_back(path.node);
+        }
+    }
+    note.choice = choices_text(chosen);
+    note.ring_stands_back =
+        std::ranges::any_of(node_paths(status), &control::node_path_status::ring_stands_back);
+    note.is_ring_closed = std::ranges::any_of(node_paths(status), is_closed);
+    const auto nodes = status.node_list.value_or(control::node_list_status());
+    note.problems = {nodes.text, nodes.reload_error};
+    for (const auto& ring : status.rings) {
+        // The error of a ring that runs is about a receive volume, or a peer's slot.
+        note.problems.push_back(ring.state == "running" ? ring.error : "");
+        note.problems.push_back(ring.interface_error.value_or(""));
+        if (note.copy_fault.empty()) {
+            note.copy_fault = copy_fault_of(ring);
+        }
+        if (ring.qdisc == "noqueue") {
+            note.problems.push_back(
+                fmt::format("{0}: its queue discipline is noqueue, so a full ring blocks all "
+                            "Corosync links: run tc qdisc replace dev {0} root pfifo",
+                            ring.interface));
+        }
+    }
+    note.relay = relay_findings(status);
+    note.lost_links = lost_links_of(status, links);
+    if (status.paths) {
+        note.knows_services = status.paths->services.has_value();
+        note.knows_closing = format::pack_version(status.version) >= format::pack_version("0.6.0");
+        std::ranges::copy(status.paths->failures, std::back_inserter(note.problems));
+    }
+    for (const auto& peer : facts_in(daemon, links, {}).peers) {
+        if (peer.late) {
+            note.late.push_back(peer.node_id);
+        }
+    }
+    std::erase(note.problems, "");
+    return note;
+}
+
+void add_own_sight(cluster_picture& picture, const ring_answer& daemon,
+                   const corosync::link_report& links, const std::vector<unsigned>& ring_links) {
+    const auto own = links.local_node_id;
+    picture.local_node_id = own;
+    if (picture.cluster_name.empty() && daemon.status) {
+        picture.cluster_name = daemon.status->cluster_name;
+    }
+    picture.views[own] = view_of(daemon, links, ring_links);
+    picture.notes[own] = note_of(daemon, links);
+    picture.unsealed = daemon.status ? unsealed_rings(*daemon.status) : std::vector<finding>();
+    picture.ring_node_id = daemon.status ? daemon.status->node : own;
+    picture.slow_volume_ms = daemon.status ? slow_volume_ms_of(*daemon.status) : 0;
+    picture.unloaded_rings = ring_links;
+    std::erase_if(picture.unloaded_rings, [&](unsigned link) {
+        return links.others.empty() || links.others.front().links.at(link).enabled;
+    });
+    picture.in_maintenance = links.in_maintenance;
+    if (daemon.why == absence::maintenance && !links.is_in_maintenance(own)) {
+        picture.in_maintenance.push_back(own);
+    }
+    picture.names.try_emplace(own, daemon.status ? daemon.status->name : "");
+    for (const auto& peer : facts_in(daemon, links, ring_links).peers) {
+        picture.names.try_emplace(peer.node_id, peer.name);
+        if (peer.unseen) {
+            picture.unseen.push_back(peer.node_id);
+        }
+    }
+}
+
+std::string ring_need(const cluster_picture& picture, bool must_know_all) {
+    const auto faults = faults_of(picture);
+    std::string doubt;
+    for (auto one = picture.names.begin(); one != picture.names.end(); ++one) {
+        for (auto other = std::next(one); other != picture.names.end(); ++other) {
+            const auto pair = picture.name(one->first) + " and " + picture.name(other->first);
+            const auto network = faults.reach(one->first, other->first, fault_kind::no_network);
+            if (network == answer::no &&
+                (must_know_all ||
+                 faults.reach(one->first, other->first, fault_kind::no_link) == answer::yes)) {
+                return pair + " depend on the ring; repair the network between them first";
+            }
+            if (network == answer::unknown && must_know_all && doubt.empty()) {
+                doubt = fmt::format(
+                    "it is not known whether {} depend on the ring; run systemctl "
+                    "start diskhb-watch on all nodes first",
+                    pair);
+            }
+        }
+    }
+    for (const auto& [node_id, note] : picture.notes) {
+        if (!note.ring_use.empty()) {
+            return fmt::format("{}: {} first", picture.name(node_id), note.ring_use);
+        }
+    }
+    return doubt;
+}
+
+bool does_ring_work(const cluster_picture& picture, unsigned link) {
+    const auto has_lost = [&](const auto& each) {
+        return std::ranges::count(each.second.lost_links, link, &control::lost_link::link) != 0;
+    };
+    return std::ranges::none_of(picture.notes, has_lost) &&
+           std::ranges::all_of(picture.views, [&](const auto& each) {
+               const auto& rings = each.second.rings;
+               const auto ring = std::ranges::find(rings, link, &drill::ring_view::link);
+               return rings.empty() || (ring != rings.end() && ring->works);
+           });
+}
+
+std::string missing_members(const cluster_picture& picture) {
+    if (!picture.votes) {
+        return "it is not known whether all nodes are members: " +
+               picture.silence.value_or(finding()).line();
+    }
+    const auto absent = faults_of(picture).select({fault_kind::absent});
+    return absent.empty() ? "" : absent.front().text(picture.names) + "; start it first";
+}
+
+}  // namespace diskhb::cli

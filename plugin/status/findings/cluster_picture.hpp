@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What is known about all nodes of a running cluster, and whether they need the ring now. Pure
+// functions; thread-safe.
+#pragma once
+
+#include "control/ring_status.hpp"
+#include "plugin/control/answers.hpp"
+#include "plugin/control/episode.hpp"
+#include "plugin/control/finding.hpp"
+#include "plugin/control/quorum_status.hpp"
+#include "plugin/control/setup_output.hpp"
+#include "plugin/history/event_text.hpp"
+#include "plugin/history/present.hpp"
+#include "plugin/status/findings/faults.hpp"
+#include "plugin/status/findings/group_message.hpp"
+
+namespace diskhb::cli {
+
+struct cluster_picture {
+    std::string cluster_name;
+    std::uint32_t local_node_id = 0;
+    watch::node_names names;  // from the nodelist
+    // From this node, and from those whose diskhb-watch has replied.
+    std::map<std::uint32_t, drill::view> views;
+    std::map<std::uint32_t, control::node_note> notes;
+    std::map<std::uint32_t, drill::dlm_protocols> dlm;
+    std::optional<vote_count> votes;
+    std::optional<control::quorum_daemon_status> quorum;  // of this node
+    std::optional<finding> silence;  // why Corosync has not answered, or diskhbd was not asked
+    std::vector<std::uint32_t> in_maintenance;
+    std::vector<std::uint32_t> unseen;  // this node cannot read the volume that they write to
+    std::vector<finding> unsealed;      // of this node's volumes
+    std::string evidence;               // see control::paths_status
+    bool is_unfinished = false;         // a set-up or a removal
+    bool wants_vote = false;            // corosync.conf has our quorum device
+
+    std::vector<unsigned> unloaded_rings;       // their links, which Corosync lacks on this node
+    std::vector<control::node_record> records;  // of the nodes that have told theirs
+    history::present_story story;               // what they say; only for status and check
+    std::uint32_t ring_node_id = 0;             // as diskhbd knows it, also without Corosync
+    double slow_volume_ms = 0;  // how slow this node has lately found it; 0: not slow
+
+    std::string name(std::uint32_t node_id) const { return watch::name_of_node(node_id, names); }
+    answer disk_vote(std::uint32_t node_id) const;
+};
+
+fault_list faults_of(const cluster_picture& picture);
+
+using ring_answer = status_answer<control::ring_daemon_status>;
+
+// A node's view and note, from the reply of its diskhbd and from its links.
+drill::view view_of(const ring_answer& daemon, const corosync::link_report& links,
+                    const std::vector<unsigned>& ring_links);
+control::node_note note_of(const ring_answer& daemon, const corosync::link_report& links);
+
+// Adds what this node knows by itself.
+void add_own_sight(cluster_picture& picture, const ring_answer& daemon,
+                   const corosync::link_report& links, const std::vector<unsigned>& ring_links);
+
+// What needs the ring now, with the remedy; empty if nothing does. With `must_know_all`, so does a
+// pair of nodes that is not known to reach each other over the network.
+std::string ring_need(const cluster_picture& picture, bool must_know_all);
+
+// Whether no node knows of a fault of this ring alone.
+bool does_ring_work(const cluster_picture& picture, unsigned link);
+
+// The nodes that are not members, in a sentence with the remedy; empty if there are none.
+std::string missing_members(const cluster_picture& picture);
+
+}  // namespace diskhb::cli

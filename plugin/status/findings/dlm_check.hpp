@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Checks that DLM has the same protocol on all nodes, and that this host has what SCTP needs: the
+// kernel module and firewall rules. With SCTP, DLM uses the rings' addresses. Pure functions.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "plugin/control/answers.hpp"
+#include "plugin/firewall/firewall.hpp"
+#include "plugin/status/findings/findings.hpp"
+
+namespace diskhb::cli {
+
+inline bool involves_sctp(const drill::dlm_protocols& node) {
+    return node.configured == drill::dlm_protocol::sctp ||
+           node.running == drill::dlm_protocol::sctp;
+}
+
+struct dlm_facts {
+    drill::dlm_protocols local;
+    bool has_sctp = true;  // the module is loaded, or can be loaded
+    daemon::firewall firewall{};
+    std::vector<daemon::firewall_packet> ring_packets{};  // interface and addresses, for each ring
+};
+
+// A pure function.
+std::vector<finding> check_dlm(const dlm_facts& facts);
+
+// `nodes`: all nodes of the cluster, by name. A pure function.
+finding compare_dlm(const std::map<std::string, drill::dlm_protocols>& nodes);
+}  // namespace diskhb::cli

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// This node's record, which needs neither Corosync nor any one daemon: diskhb-watch tells it, or
+// else its file, and diskhbd adds what it knows. Takes at most about two seconds. What fails
+// becomes one of the record's problems. Not thread-safe.
+#pragma once
+
+#include <string>
+
+#include "plugin/history/episode_book.hpp"
+#include "plugin/status/findings/cluster_picture.hpp"
+
+namespace diskhb::cli {
+
+// The socket of diskhb-watch, which is beside `socket`, that of diskhbd.
+std::string watch_socket(const std::string& socket);
+
+// `node` is left 0.
+control::node_record own_record(const std::string& socket, const watch::record_span& span);
+
+// Adds it to the records that the other nodes have just told. Returns the time on this node for
+// which all their `now_ms` hold.
+std::int64_t add_own_record(cluster_picture& picture, const std::string& socket,
+                            watch::record_span span = {});
+
+// The episodes of the span, with a problem if the book has had to drop some of them.
+control::node_record record_of(const watch::episode_book& book, const watch::record_span& span,
+                               std::int64_t now_ms);
+
+}  // namespace diskhb::cli
