@@ -20,7 +20,7 @@ target_link_libraries(diskhb_cli PUBLIC diskhb_tools)
 
 # The largest targets come first, so that no processor idles at the end of the build.
 target_sources(diskhb_cli PRIVATE
-    volume/commands/copy_lag.cpp cli/common/page_file.cpp history/commands/since_option.cpp
+    volume/commands/copy_lag.cpp cli/page_file.cpp history/commands/since_option.cpp
     quorum/commands/quorum_status_text.cpp quorum/commands/volume_change.cpp status/commands/local_report.cpp
     status/commands/report_archive.cpp status/commands/saved_decisions.cpp status/commands/secret_filter.cpp
     sites/commands/copy_attributes.cpp status/commands/metrics.cpp
@@ -29,7 +29,7 @@ target_sources(diskhb_cli PRIVATE
 
 add_executable(diskhb_command cli/main.cpp cli/verbs.cpp
     status/commands/check_verb.cpp history/commands/history_verb.cpp
-    drill/commands/drill_verb.cpp cli/cluster/setup_verb.cpp status/commands/verdict_verb.cpp status/commands/watch_verb.cpp
+    drill/commands/drill_verb.cpp setup/commands/setup_verb.cpp status/commands/verdict_verb.cpp status/commands/watch_verb.cpp
     quorum/commands/override_verb.cpp quorum/commands/quorum_verb.cpp status/commands/report_verb.cpp sites/commands/copy_verb.cpp
     status/commands/maintenance_verb.cpp status/commands/metrics_verb.cpp ring/commands/ping_verb.cpp status/commands/status_verb.cpp
     status/commands/top_verb.cpp volume/commands/capture_verb.cpp volume/commands/dump_verb.cpp volume/commands/format_verb.cpp
@@ -56,7 +56,7 @@ add_library(diskhb_ringd_tunnel STATIC
 target_link_libraries(diskhb_ringd_tunnel PUBLIC diskhb_common)
 
 add_library(diskhb_ringd STATIC
-    ringd/config/node_list.cpp ringd/config/running_addresses.cpp sensor/running_settings.cpp
+    diskhbd/node_list.cpp diskhbd/running_addresses.cpp sensor/running_settings.cpp
     sites/copy_command.cpp sites/copy_message.cpp sites/copy_network.cpp sites/copy_report.cpp
     sites/copy_runner.cpp sites/copy_service.cpp
     paths/episode/episode_finder.cpp paths/episode/episode_journal.cpp paths/episode/episode_list.cpp paths/episode/episode_service.cpp
@@ -64,7 +64,7 @@ add_library(diskhb_ringd STATIC
     paths/episode/sign.cpp
     firewall/detour_table.cpp firewall/netfilter_socket.cpp traffic/reconciler.cpp firewall/table_keeper.cpp
     firewall/chain_reader.cpp firewall/evaded_filters.cpp firewall/wish.cpp
-    ring/change_log.cpp ringd/link/last_resort.cpp ring/ring_interface.cpp traffic/ring_traffic.cpp ring/running_ring.cpp
+    ring/change_log.cpp diskhbd/last_resort.cpp ring/ring_interface.cpp traffic/ring_traffic.cpp ring/running_ring.cpp
     traffic/routes/route_message.cpp traffic/routes/route_service.cpp
     paths/tap/packet_log.cpp paths/tap/packet_tap.cpp paths/tap/tap_table.cpp paths/tap/tapped_flow.cpp
     sensor/link_monitor.cpp sensor/network_watch.cpp sensor/peer_probe.cpp sensor/probe_socket.cpp sensor/roll_call.cpp
@@ -76,10 +76,10 @@ add_library(diskhb_ringd STATIC
     traffic/peers/peer_policy.cpp traffic/peers/peer_routes.cpp traffic/peers/peer_service.cpp
     traffic/relay/address_claims.cpp traffic/relay/cut_ports.cpp traffic/relay/lent_port.cpp
     traffic/relay/next_hops.cpp traffic/relay/relay_report.cpp traffic/relay/port_inlet.cpp traffic/relay/relay_message.cpp traffic/relay/relay_service.cpp
-    ringd/control_protocol.cpp ringd/daemon.cpp)
+    diskhbd/control_protocol.cpp diskhbd/daemon.cpp)
 target_link_libraries(diskhb_ringd PUBLIC diskhb_ringd_replay diskhb_ringd_tunnel)
 
-add_executable(diskhbd ringd/main.cpp)
+add_executable(diskhbd diskhbd/main.cpp)
 target_link_libraries(diskhbd PRIVATE diskhb_ringd)
 install(TARGETS diskhbd DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
 

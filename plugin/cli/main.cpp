@@ -8,8 +8,8 @@
 #include <cstring>
 
 #include "diskhb/error.hpp"
-#include "plugin/cli/common/help_format.hpp"
-#include "plugin/cli/common/verbs.hpp"
+#include "plugin/cli/help_format.hpp"
+#include "plugin/cli/verbs.hpp"
 #include "plugin/daemon/program.hpp"
 
 namespace {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The verbs of the diskhb command, in the order of --help.
-#include "plugin/cli/common/verbs.hpp"
+#include "plugin/cli/verbs.hpp"
 
 namespace diskhb::cli {
 

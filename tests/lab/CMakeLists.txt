@@ -33,7 +33,7 @@ target_link_libraries(cmap_probe PRIVATE diskhb_common nlohmann_json::nlohmann_j
 add_library(test_feature OBJECT ${PROJECT_SOURCE_DIR}/diskhb/format/features.cpp)
 target_compile_definitions(test_feature PRIVATE DISKHB_TEST_FEATURE)
 target_link_libraries(test_feature PRIVATE diskhb_internal)
-foreach(program ringd/diskhbd quorum/diskhb-quorumd)
+foreach(program diskhbd/diskhbd quorum/diskhb-quorumd)
     get_filename_component(room ${program} DIRECTORY)
     get_filename_component(name ${program} NAME)
     set(target ${name}_with_test_feature)

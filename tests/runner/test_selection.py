@@ -42,7 +42,7 @@ class Selection(unittest.TestCase):
         self.assertLessEqual({"lab.situation_hanging", "lab.services_standby", "lab.setup_guests", "lab.relay_firewall"}, tests_with("slow_law"))
 
     def test_a_change_selects_all_that_its_files_select(self):
-        files = ("resource-agents/ring", "plugin/ringd/daemon.cpp", "plugin/quorum/lease/lease.cpp", "plugin/quorum/commands/quorum_verb.cpp",
+        files = ("resource-agents/ring", "plugin/diskhbd/daemon.cpp", "plugin/quorum/lease/lease.cpp", "plugin/quorum/commands/quorum_verb.cpp",
                  "plugin/pacemaker/policy/standby_policy.cpp", "diskhb/engine/node.cpp", "README.md", "new/file")
         for pair in itertools.combinations(files, 2):
             self.assertEqual(parts_for(*pair), set.union(*map(parts_for, pair)), pair)

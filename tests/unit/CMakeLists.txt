@@ -51,9 +51,9 @@ set(single_threaded
     quorum/lease/poll_plan_test.cpp quorum/lease/timeouts_doc_test.cpp
     quorum/lease/volume_agreement_test.cpp quorum/lease/withdrawal_test.cpp
     quorum/volume/mismatch_file_test.cpp quorum/vote/word_exchange_test.cpp
-    ringd/config/address_conflict_test.cpp config/ring_config_test.cpp
-    ringd/config/node_list_test.cpp traffic/route_config_test.cpp
-    ringd/config/running_addresses_test.cpp
+    host/address_conflict_test.cpp config/ring_config_test.cpp
+    diskhbd/node_list_test.cpp traffic/route_config_test.cpp
+    diskhbd/running_addresses_test.cpp
     sensor/running_settings_test.cpp paths/nodes_on_ring_test.cpp
     paths/path_config_test.cpp sites/volume_roles_test.cpp
     sites/copy_message_test.cpp sites/copy_report_test.cpp
@@ -95,7 +95,7 @@ set(threaded
     volume/device_identity_test.cpp quorum/volume/disk_thread_test.cpp
     quorum/volume/volume_guard_test.cpp
     quorum/vote/process_watch_test.cpp
-    ringd/control_protocol_test.cpp
+    diskhbd/control_protocol_test.cpp
     sites/copy_network_test.cpp sites/copy_runner_test.cpp
     sites/copy_service_test.cpp
     ring/tunnel_test.cpp

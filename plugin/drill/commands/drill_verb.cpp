@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // diskhb drill: cuts the network of a running cluster for a few seconds, and reports whether the
 // ring kept the cluster running.
-#include "plugin/cli/common/page_file.hpp"
-#include "plugin/cli/common/verbs.hpp"
+#include "plugin/cli/page_file.hpp"
+#include "plugin/cli/verbs.hpp"
 #include "plugin/drill/drill_run.hpp"
 #include "plugin/drill/watch/network_cut.hpp"
 

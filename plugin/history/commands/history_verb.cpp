@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "diskhb/copy.hpp"
-#include "plugin/cli/common/verbs.hpp"
+#include "plugin/cli/verbs.hpp"
 #include "plugin/config/host_list.hpp"
 #include "plugin/history/commands/since_option.hpp"
 #include "plugin/history/history_text.hpp"

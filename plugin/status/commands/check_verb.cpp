@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "diskhb/copy.hpp"
-#include "plugin/cli/common/verbs.hpp"
+#include "plugin/cli/verbs.hpp"
 #include "plugin/status/facts/cluster_survey.hpp"
 #include "plugin/status/facts/daemon_status.hpp"
 #include "plugin/status/facts/node_survey.hpp"

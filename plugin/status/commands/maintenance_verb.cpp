@@ -15,7 +15,7 @@
 #include <thread>
 
 #include "base/printable.hpp"
-#include "plugin/cli/common/daemon_sockets.hpp"
+#include "plugin/cli/daemon_sockets.hpp"
 #include "plugin/config/host_config.hpp"
 #include "plugin/config/host_list.hpp"
 #include "plugin/config/ring_config.hpp"

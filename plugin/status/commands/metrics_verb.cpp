@@ -16,7 +16,7 @@
 
 #include "control/control_client.hpp"
 #include "diskhb/error.hpp"
-#include "plugin/cli/common/daemon_sockets.hpp"
+#include "plugin/cli/daemon_sockets.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/host/file.hpp"
 #include "plugin/status/commands/metrics.hpp"

@@ -14,7 +14,7 @@
 #include "control/ring_status.hpp"
 #include "diskhb/copy.hpp"
 #include "diskhb/error.hpp"
-#include "plugin/cli/common/verbs.hpp"
+#include "plugin/cli/verbs.hpp"
 #include "plugin/config/cluster_config.hpp"
 #include "plugin/pacemaker/facts/pacemaker_answer.hpp"
 #include "plugin/status/facts/daemon_status.hpp"

@@ -10,8 +10,8 @@
 #include <memory>
 
 #include "diskhb/error.hpp"
-#include "plugin/cli/common/daemon_sockets.hpp"
-#include "plugin/cli/common/verbs.hpp"
+#include "plugin/cli/daemon_sockets.hpp"
+#include "plugin/cli/verbs.hpp"
 #include "plugin/status/commands/top.hpp"
 #include "plugin/status/facts/daemon_status.hpp"
 #include "plugin/text/interrupt.hpp"

@@ -11,7 +11,7 @@
 
 #include "diskhb/copy.hpp"
 #include "diskhb/error.hpp"
-#include "plugin/cli/common/verbs.hpp"
+#include "plugin/cli/verbs.hpp"
 #include "plugin/config/cluster_config.hpp"
 #include "plugin/config/host_config.hpp"
 #include "plugin/corosync/link_states.hpp"

@@ -6,7 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "plugin/ringd/config/node_list.hpp"
+#include "plugin/diskhbd/node_list.hpp"
 #include "plugin/setup/setup_plan.hpp"
 #include "support/config_error.hpp"
 

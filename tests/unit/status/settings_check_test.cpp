@@ -5,8 +5,8 @@
 #include <gmock/gmock.h>
 
 #include "plugin/daemon/control_reply.hpp"
+#include "plugin/diskhbd/node_list.hpp"
 #include "plugin/quorum/keys/quorum_config.hpp"
-#include "plugin/ringd/config/node_list.hpp"
 #include "plugin/status/facts/daemon_status.hpp"
 
 namespace diskhb::health::settings_check_tests {

@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 
+#include "plugin/diskhbd/node_list.hpp"
 #include "plugin/net/floating.hpp"
-#include "plugin/ringd/config/node_list.hpp"
 #include "plugin/traffic/peer_table.hpp"
 #include "plugin/traffic/peers/floating_claims.hpp"
 #include "plugin/traffic/peers/peer_routes.hpp"

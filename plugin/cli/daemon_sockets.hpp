@@ -9,7 +9,7 @@
 
 #include "diskhb/copy.hpp"
 #include "diskhb/error.hpp"
-#include "plugin/cli/common/verbs.hpp"
+#include "plugin/cli/verbs.hpp"
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/status/facts/daemon_status.hpp"

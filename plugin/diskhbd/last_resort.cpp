@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/link/last_resort.hpp"
+#include "plugin/diskhbd/last_resort.hpp"
 
 #include <netinet/in.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/config/running_addresses.hpp"
+#include "plugin/diskhbd/running_addresses.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -11,12 +11,12 @@
 #include "plugin/daemon/process.hpp"
 #include "plugin/daemon/program.hpp"
 #include "plugin/daemon/startup_wait.hpp"
+#include "plugin/diskhbd/daemon.hpp"
 #include "plugin/firewall/firewall_reader.hpp"
 #include "plugin/firewall/peer_obstacles.hpp"
 #include "plugin/host/address_conflict.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/ring/keys/tuning_config.hpp"
-#include "plugin/ringd/daemon.hpp"
 #include "plugin/volume/tools/key_maker.hpp"
 #include "plugin/volume/volume_check.hpp"
 

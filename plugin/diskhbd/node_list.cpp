@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/config/node_list.hpp"
+#include "plugin/diskhbd/node_list.hpp"
 #include "plugin/config/host_list.hpp"
 
 #include <fmt/format.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // corosync.conf names the nodes by host name, and their addresses change while diskhbd runs.
-#include "plugin/ringd/config/running_addresses.hpp"
+#include "plugin/diskhbd/running_addresses.hpp"
 
 #include <gtest/gtest.h>
 
-#include "plugin/ringd/config/node_list.hpp"
+#include "plugin/diskhbd/node_list.hpp"
 
 namespace diskhb::ringd::running_addresses_tests {
 namespace {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The nodes in corosync.conf change while diskhbd runs.
-#include "plugin/ringd/config/node_list.hpp"
+#include "plugin/diskhbd/node_list.hpp"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>

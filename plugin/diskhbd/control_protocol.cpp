@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/control_protocol.hpp"
+#include "plugin/diskhbd/control_protocol.hpp"
 
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/ringd/daemon.hpp"
+#include "plugin/diskhbd/daemon.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -18,8 +18,8 @@
 #include "plugin/daemon/log_level.hpp"
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/daemon/process.hpp"
+#include "plugin/diskhbd/last_resort.hpp"
 #include "plugin/host/corosync_answer.hpp"
-#include "plugin/ringd/link/last_resort.hpp"
 #include "plugin/sensor/running_settings.hpp"
 
 namespace diskhb::ringd {

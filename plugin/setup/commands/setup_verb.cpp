@@ -6,7 +6,7 @@
 
 #include "device/same_place.hpp"
 #include "diskhb/copy.hpp"
-#include "plugin/cli/common/verbs.hpp"
+#include "plugin/cli/verbs.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/host/remote.hpp"
 #include "plugin/setup/conf_steps.hpp"

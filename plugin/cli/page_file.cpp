@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/cli/common/page_file.hpp"
+#include "plugin/cli/page_file.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>

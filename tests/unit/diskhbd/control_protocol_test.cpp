@@ -16,8 +16,8 @@
 #include "control/control_request.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/control_server.hpp"
+#include "plugin/diskhbd/control_protocol.hpp"
 #include "plugin/paths/episode/episode_service.hpp"
-#include "plugin/ringd/control_protocol.hpp"
 
 namespace diskhb::ringd::control_protocol_tests {
 namespace {
