@@ -36,7 +36,7 @@ if(with_libfuzzer)
     target_link_libraries(fuzz_main PRIVATE fuzz_flags)
 else()
     add_executable(fuzz seeded_main.cpp)
-    target_link_libraries(fuzz PRIVATE fuzz_flags diskhb_test_support diskhb_ringd diskhb_quorumd diskhb_cli diskhb_replaying)
+    target_link_libraries(fuzz PRIVATE fuzz_flags diskhb_test_support diskhbd_parts diskhb_quorum diskhb_cli diskhb_replaying)
     use_headers(diskhb_test_headers fuzz)
     target_compile_options(fuzz PRIVATE -Og -Wno-restrict -Wno-missing-field-initializers)
     target_link_libraries(fuzz PRIVATE GTest::gmock) # for the options of those headers

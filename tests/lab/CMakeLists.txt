@@ -19,13 +19,13 @@ gtest_discover_tests(cpg_stream_tests PROPERTIES ${DISKHB_COMPUTES} LABELS unit)
 # always_yes: a quorum device that always votes yes, to prove that the split tests can fail.
 # vote_probe: lets a test control the part of diskhb-quorumd that talks to Corosync.
 add_executable(always_yes programs/always_yes.cpp)
-target_link_libraries(always_yes PRIVATE diskhb_common)
+target_link_libraries(always_yes PRIVATE diskhb_corosync)
 add_executable(vote_probe programs/vote_probe.cpp)
-target_link_libraries(vote_probe PRIVATE diskhb_quorumd CLI11::CLI11)
+target_link_libraries(vote_probe PRIVATE diskhb_quorum CLI11::CLI11)
 
 # Reads the nodelist while one request after another is turned down.
 add_executable(cmap_probe programs/cmap_probe.cpp)
-target_link_libraries(cmap_probe PRIVATE diskhb_common nlohmann_json::nlohmann_json)
+target_link_libraries(cmap_probe PRIVATE diskhb_corosync nlohmann_json::nlohmann_json)
 
 # Builds the daemons as if they were the next version: a second build of features.cpp reports an
 # additional feature. The linker gets this object file before the library, so it does not take the
@@ -41,8 +41,8 @@ foreach(program diskhbd/diskhbd quorum/diskhb-quorumd)
     set_target_properties(${target} PROPERTIES
         OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test_feature/bin)
 endforeach()
-target_link_libraries(diskhbd_with_test_feature PRIVATE diskhb_ringd)
-target_link_libraries(diskhb-quorumd_with_test_feature PRIVATE diskhb_quorumd)
+target_link_libraries(diskhbd_with_test_feature PRIVATE diskhbd_parts)
+target_link_libraries(diskhb-quorumd_with_test_feature PRIVATE diskhb_quorum)
 
 # A test program that is one end of a channel.
 add_executable(channel_stream programs/channel_stream.cpp)

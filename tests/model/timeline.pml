@@ -6,7 +6,7 @@
  * A tick is half an interval. In each tick, every daemon that runs reads the table as the previous
  * tick left it, decides, polls, and writes a block if one is due. So the only choices are those of
  * the scenario: the holder, who writes in which tick, the victims, the moments, and Corosync's
- * delays. The inlines follow the functions of the same names in plugin/quorumd/lease/.
+ * delays. The inlines follow the functions of the same names in plugin/quorum/lease/.
  *
  * The mode is last-man-standing. Times are tick numbers, and 0 is "never". The time of a block is
  * also its sequence number. A ring is the bit mask of its members, and 0 is "none".

@@ -34,7 +34,7 @@ class Selection(unittest.TestCase):
         self.assertTrue(any(name.startswith("seeds/simulation_part") for name in tests_with("slow_engine")))
 
     def test_some_file_selects_each_slow_test(self):
-        parts = set().union(*map(parts_for, ("new/file", "plugin/ringd/x", "plugin/quorumd/x", "plugin/setup/x")))
+        parts = set().union(*map(parts_for, ("new/file", "plugin/ring/x", "plugin/quorum/x", "plugin/setup/x")))
         self.assertEqual(tests_with("|".join(f"slow_{part}" for part in parts)), tests_with("slow"))
 
     def test_even_a_page_selects_the_dangerous_code(self):

@@ -27,7 +27,8 @@ std::string ending_of(decision_kind kind) { return fmt::format("-{}.decisions", 
 // Such as 20270104T224433.123Z, so that the names sort by age.
 std::string time_stamp() {
     using namespace std::chrono;
-    const auto since = duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count();
+    const auto since =
+        duration_cast<milliseconds>(std::chrono::system_clock::now().time_since_epoch()).count();
     return fmt::format("{:%Y%m%dT%H%M%S}.{:03}Z", fmt::gmtime(since / 1000), since % 1000);
 }
 

@@ -40,7 +40,7 @@ control::cluster_check_output check_this_node(const check_command& command) {
         }
         return check_node(input);
     } catch (const setup_error& problem) {
-        return {output_of(std::vector{finding_of(problem)}), "", "", {}};
+        return {cli::output_of(std::vector{finding_of(problem)}), "", "", {}};
     }
 }
 

@@ -34,7 +34,7 @@ control::cluster_check_output check_in_child(const host_config& config, const st
     const std::vector<finding> found{{finding::severity::unknown,
                                       printable("this node was not checked: " + done.problem),
                                       "check its storage", "storage"}};
-    return {output_of(found), "", "", {}};
+    return {cli::output_of(found), "", "", {}};
 }
 
 cluster_picture look_here(const host_config& config, const std::string& socket) {

@@ -2,7 +2,7 @@
 # Replays the decisions that a diskhbd has saved: diskhb_replay for one file, replay_tests for those in stored/.
 add_library(diskhb_replaying STATIC decision_file.cpp replay.cpp)
 target_include_directories(diskhb_replaying PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_link_libraries(diskhb_replaying PUBLIC diskhb_ringd_replay)
+target_link_libraries(diskhb_replaying PUBLIC diskhb_traffic)
 
 add_executable(diskhb_replay main.cpp)
 target_link_libraries(diskhb_replay PRIVATE diskhb_replaying CLI11::CLI11)
