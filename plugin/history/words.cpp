@@ -174,9 +174,22 @@ std::string fault_text(const topic& fault, const watch::node_names& names, tense
         case kind::daemon_silent:
             return fmt::format("diskhbd on {} {} nothing to the shared volume", who,
                                by_tense(when, "writes", "wrote"));
-        default:
-            return loss_text(fault, names);
+        case kind::node_lost:
+        case kind::unknown:
+        case kind::links_down:
+        case kind::quorum_lost:
+        case kind::node_left:
+        case kind::on_ring:
+        case kind::duplicates:
+        case kind::peers_on_ring:
+        case kind::relay:
+        case kind::ring_closed:
+        case kind::ring_stands_back:
+        case kind::standby:
+        case kind::fencing:
+            break;
     }
+    return loss_text(fault, names);
 }
 
 std::string faults_text(std::span<const topic> faults, const watch::node_names& names, tense when) {

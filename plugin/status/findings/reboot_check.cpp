@@ -65,9 +65,17 @@ std::optional<finding> finding_for(const health::gap& gap, const setup_check_fac
         case unit_off:
             return finding{error, gap.unit + " is not set to start with Corosync",
                            "run systemctl enable " + gap.unit};
-        default:
-            return std::nullopt;
+        case ring_surplus:
+        case device_surplus:
+        case ring_unwritten:
+        case node_unplaced:
+        case sites_unwritten:
+        case device_unwritten:
+        case device_unloaded:
+        case ring_stale:
+            break;
     }
+    return std::nullopt;
 }
 
 void compare_corosync(const setup_check_facts& input, const values_in_force& running,
