@@ -14,7 +14,7 @@
 #include "plugin/setup/conf_edit.hpp"
 #include "plugin/status/facts/node_survey.hpp"
 #include "plugin/status/findings/layout_gaps.hpp"
-#include "plugin/traffic/relay/findings/relay_interface.hpp"
+#include "plugin/traffic/relay/findings/relay_check.hpp"
 
 namespace diskhb::cli {
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-target_sources(diskhb_volume PRIVATE device_identity.cpp path_silence.cpp relay_scope.cpp storage_facts.cpp
-    volume_check.cpp)
+target_sources(diskhb_volume PRIVATE device_identity.cpp path_silence.cpp storage_facts.cpp volume_check.cpp
+    volume_interfaces.cpp)
 target_sources(diskhb_volume_tools PRIVATE tools/device_facts.cpp tools/key_maker.cpp tools/live_nodes.cpp
     tools/slot_change.cpp tools/slot_plan.cpp tools/slot_report.cpp tools/unknown_data.cpp
     tools/volume_access.cpp tools/volume_meter.cpp tools/volume_text.cpp)

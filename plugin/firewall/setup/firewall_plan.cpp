@@ -4,10 +4,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "plugin/firewall/findings/firewall_check.hpp"
 #include "plugin/firewall/peer_obstacles.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/net/interface_name.hpp"
-#include "plugin/traffic/relay/findings/relay_firewall.hpp"
 
 namespace diskhb::cli {
 namespace {

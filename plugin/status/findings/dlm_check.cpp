@@ -9,7 +9,7 @@
 #include <set>
 
 #include "base/printable.hpp"
-#include "plugin/traffic/relay/findings/relay_firewall.hpp"
+#include "plugin/firewall/findings/firewall_check.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -11,12 +11,12 @@
 #include "control/ring_status.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/corosync/link_states.hpp"
+#include "plugin/firewall/findings/firewall_check.hpp"
 #include "plugin/paths/keys/path_rules.hpp"
 #include "plugin/status/findings/cluster_picture.hpp"
 #include "plugin/status/findings/findings.hpp"
 #include "plugin/status/findings/layout_gaps.hpp"
 #include "plugin/status/findings/network_needs.hpp"
-#include "plugin/traffic/relay/findings/relay_firewall.hpp"
 #include "plugin/volume/storage_facts.hpp"
 
 namespace diskhb::cli {

@@ -12,7 +12,7 @@
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/net/network_use.hpp"
 #include "plugin/paths/keys/path_rules.hpp"
-#include "plugin/traffic/relay/findings/relay_interface.hpp"
+#include "plugin/traffic/relay/findings/relay_check.hpp"
 
 namespace diskhb::health {
 

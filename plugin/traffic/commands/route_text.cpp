@@ -6,10 +6,10 @@
 
 #include <string>
 
+#include "plugin/firewall/findings/firewall_check.hpp"
 #include "plugin/firewall/firewall_reader.hpp"
 #include "plugin/text/reply_text.hpp"
 #include "plugin/text/text.hpp"
-#include "plugin/traffic/relay/findings/relay_firewall.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -14,7 +14,7 @@
 #include "plugin/firewall/peer_obstacles.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/net/floating.hpp"
-#include "plugin/volume/relay_scope.hpp"
+#include "plugin/volume/volume_interfaces.hpp"
 
 namespace diskhb::ringd {
 

@@ -11,7 +11,7 @@
 #include "base/content_of.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/traffic/keys/route_config.hpp"
-#include "plugin/volume/relay_scope.hpp"
+#include "plugin/volume/volume_interfaces.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "plugin/config/host_config.hpp"
 #include "plugin/corosync/link_states.hpp"
-#include "plugin/traffic/relay/findings/relay_interface.hpp"
+#include "plugin/traffic/relay/findings/relay_check.hpp"
 
 namespace diskhb::cli {
 

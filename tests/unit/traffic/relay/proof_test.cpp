@@ -11,7 +11,7 @@
 #include "plugin/sensor/relay_proof.hpp"
 #include "plugin/traffic/relay/facts/relay_survey.hpp"
 #include "plugin/traffic/relay/relay_message.hpp"
-#include "plugin/volume/relay_scope.hpp"
+#include "plugin/volume/volume_interfaces.hpp"
 
 namespace diskhb::ringd::proof_tests {
 namespace {

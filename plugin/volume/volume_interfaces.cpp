@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/volume/relay_scope.hpp"
+#include "plugin/volume/volume_interfaces.hpp"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/traffic/relay/findings/relay_firewall.hpp"
+#include "plugin/firewall/findings/firewall_check.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
