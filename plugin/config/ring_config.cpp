@@ -13,6 +13,7 @@
 #include "plugin/config/log_config.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
 #include "plugin/ring/keys/tuning_config.hpp"
+#include "plugin/traffic/relay/keys/relay_keys.hpp"
 
 namespace diskhb::ringd {
 
@@ -333,7 +334,7 @@ daemon_config build(const toml::table& root, const std::string& path,
         facts.ring_links.insert(ring.link);
     }
     auto paths = top.section("paths");
-    config.peers.relays = paths.boolean("relay", false);
+    read_relay_keys(paths, config.peers);
     config.paths =
         daemon::has_host_list(root) ? read_host_paths(paths, facts) : read_paths(paths, facts);
     const bool probes_without_peers =
@@ -346,9 +347,7 @@ daemon_config build(const toml::table& root, const std::string& path,
     if (config.paths.avoids_faulty_network) {
         add_nodelist_paths(facts, config.peers);
     }
-    if (config.peers.relays && config.peers.ring.empty()) {
-        paths.fail("relay", "needs peers = true in a [[ring]]; add that on all nodes");
-    }
+    check_relay_keys(paths, config.peers);
     read_routes(top, conf, host, config);
     refuse_interface_twins(path, config.rings);
     config.unresolved = unresolved_names(conf, host, config);

@@ -14,14 +14,6 @@ inline constexpr std::array cluster_units = {"diskhb-quorumd", "diskhbd", "diskh
 // It comes with the agents. Pacemaker's unit wants it, so nothing enables it.
 inline constexpr const char* standby_unit = "diskhb-standby.service";
 
-inline constexpr const char* relay_drop_in = "/etc/systemd/system/diskhbd.service.d/relay.conf";
-inline constexpr const char* relay_rights = R"(# For relay = true in diskhb.toml(5).
-[Service]
-CapabilityBoundingSet=CAP_BPF
-AmbientCapabilities=CAP_BPF
-SystemCallFilter=bpf
-)";
-
 // Without systemd, something else starts the daemons.
 inline bool is_wanted_by(const std::string& unit, const std::string& other) {
     const std::string folder = "/etc/systemd/system/";

@@ -133,20 +133,6 @@ std::vector<setup_action> network_cleanup(const plan_facts& input,
     return actions;
 }
 
-std::vector<setup_action> relay_drop_in_actions(const plan_facts& input, bool is_wanted) {
-    const setup_action reload{{"systemctl", "daemon-reload"}};
-    // Also after a run that was interrupted before the reload.
-    if (is_wanted && !(input.host.has_relay_drop_in && input.running.has_relay)) {
-        return {{.command = {}, .file = daemon::relay_drop_in, .content = daemon::relay_rights},
-                reload};
-    }
-    if (!is_wanted && input.host.has_relay_drop_in) {
-        const std::string folder = std::filesystem::path(daemon::relay_drop_in).parent_path();
-        return {{{"rm", "-f", daemon::relay_drop_in}}, {{"rmdir", folder}, true}, reload};
-    }
-    return {};
-}
-
 void require_programs(const plan_facts& input, const word_list& programs, setup_plan& plan) {
     for (const auto& name : programs) {
         if (!input.host.programs.contains(name)) {

@@ -36,7 +36,4 @@ std::vector<setup_action> network_cleanup(const plan_facts& input,
 // Adds an obstacle for each of these programs that is not installed.
 void require_programs(const plan_facts& input, const word_list& programs, setup_plan& plan);
 
-// None if the unit of diskhbd has the rights that are wanted.
-std::vector<setup_action> relay_drop_in_actions(const plan_facts& input, bool is_wanted);
-
 }  // namespace diskhb::cli

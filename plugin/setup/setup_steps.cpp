@@ -17,6 +17,7 @@
 #include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/wanted_layout.hpp"
+#include "plugin/traffic/relay/setup/relay_plan.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -21,7 +21,7 @@
 #include "plugin/status/facts/cluster_survey.hpp"
 #include "plugin/status/facts/network_users.hpp"
 #include "plugin/text/waiting.hpp"
-#include "plugin/traffic/relay/facts/relay_survey.hpp"
+#include "plugin/traffic/relay/setup/relay_plan.hpp"
 #include "plugin/volume/setup/volume_survey.hpp"
 
 namespace diskhb::cli {
@@ -127,7 +127,7 @@ void survey_services(plan_facts& input) {
                                                                            : unit_state::absent;
     input.pacemaker.runs = results.back().exit_code == 0;
     input.pacemaker.cib = input.pacemaker.runs ? results.back().output : stored_cib();
-    input.host.has_relay_drop_in = is_there(daemon::relay_drop_in);
+    input.host.has_relay_drop_in = is_there(relay_drop_in);
     input.host.qdevice = find_qdevice_unit();
     input.host.is_in_maintenance = daemon::is_in_maintenance();
 }
@@ -184,11 +184,7 @@ void survey_running(plan_facts& input) {
     overlook_former_rings(input, answers);
     input.host.network_use = survey_network_use(
         input.config, answers.links.value_or(corosync::link_report()), input.pacemaker.cib);
-    if (!input.wish.remove && input.wish.relay.value_or(input.config.has_relay()) &&
-        input.host.relay.empty()) {
-        input.host.relay = survey_relay(
-            input.config, answers.links.value_or(corosync::link_report()), input.wish.volumes);
-    }
+    survey_for_relay(input, answers.links.value_or(corosync::link_report()));
     if (answers.links && input.wish.remove && input.config.text) {
         ask_others(input.cluster, input.config, input.wish.socket);
     }

@@ -106,32 +106,4 @@ std::string path_lines(const control::paths_status& paths) {
     return text;
 }
 
-std::string relay_text(const control::relayed_port_status& port) {
-    return fmt::format("{} {} for {}", port.neighbour_name,
-                       port.proven.value_or(true) ? "relays" : "tries to relay", port.name);
-}
-
-std::string relay_lines(const control::relay_status& relay) {
-    auto text =
-        fmt::format("\n{}: {:.1f} MB sent, {:.1f} MB received, {} packets dropped\n",
-                    in_colour(colour::bold, "relay"), static_cast<double>(relay.bytes_sent) / 1e6,
-                    static_cast<double>(relay.bytes_received) / 1e6, relay.packets_dropped);
-    for (const auto& port : relay.ports) {
-        text += fmt::format("  {} on {}: {}\n", relay_text(port), port.interface,
-                            fmt::join(port.addresses, ", "));
-        if (!port.shortfall.empty()) {
-            text +=
-                "  " + in_colour(colour::bad, "it cannot keep services: " + port.shortfall) + "\n";
-        }
-    }
-    for (const auto& each : relay.interfaces) {
-        text += each.covered ? fmt::format("  covers {}\n", each.name)
-                             : fmt::format("  does not cover {}: {}\n", each.name, each.reason);
-    }
-    for (const auto& problem : relay.problems) {
-        text += "  " + in_colour(colour::bad, problem) + "\n";
-    }
-    return text;
-}
-
 }  // namespace diskhb::cli

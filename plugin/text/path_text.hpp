@@ -24,9 +24,4 @@ std::string choices_text(std::span<const control::node_path_status> paths);
 // The section of `diskhb status` and `diskhb top`.
 std::string path_lines(const control::paths_status& paths);
 
-// Who relays for whom, in the same words on both nodes.
-std::string relay_text(const control::relayed_port_status& port);
-// For `diskhb status -v`.
-std::string relay_lines(const control::relay_status& relay);
-
 }  // namespace diskhb::cli

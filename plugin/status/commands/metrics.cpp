@@ -5,108 +5,15 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cstring>
 #include <map>
 
 #include "diskhb/statistics.hpp"
-#include "plugin/text/reply_text.hpp"
+#include "plugin/text/metric_sampler.hpp"
+#include "plugin/traffic/relay/commands/relay_status.hpp"
 
 namespace diskhb::cli {
 
 namespace {
-
-std::string escaped(const std::string& value) {
-    std::string text;
-    for (const char c : value) {
-        if (c == '\\' || c == '"') {
-            text += '\\';
-        }
-        text += c == '\n' ? std::string("\\n") : std::string(1, c);
-    }
-    return text;
-}
-
-// The name and the lines of each metric, in the order of their first samples. The format requires
-// that all samples of a metric stand together.
-using metric_families = control::named<std::string>;
-
-// Adds samples whose names have the same prefix, and which have the same labels.
-struct sampler {
-    metric_families& families;
-    std::string prefix;
-    std::string labels{};
-
-    sampler about(const std::string& subject) const {
-        return {families, "diskhb_" + subject + "_", labels};
-    }
-    sampler with(const char* key, const std::string& value) const {
-        return {
-            families, prefix,
-            fmt::format("{}{}{}=\"{}\"", labels, labels.empty() ? "" : ",", key, escaped(value))};
-    }
-    sampler with_node(const auto& node) const {
-        return with("node", std::to_string(node.node)).with("name", node.name);
-    }
-
-    void add(const std::string& name, const char* type, const std::string& help,
-             double value) const {
-        const auto full = prefix + name;
-        auto family = std::ranges::find(families, full, &metric_families::value_type::first);
-        if (family == families.end()) {
-            family = families.emplace(
-                family, full, fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", full, help, type));
-        }
-        // fmt prints numbers in the shortest exact form.
-        family->second +=
-            fmt::format("{}{} {}\n", full, labels.empty() ? "" : "{" + labels + "}", value);
-    }
-    void gauge(const std::string& name, const std::string& help, auto value) const {
-        add(name, "gauge", help, static_cast<double>(value));
-    }
-    void total(const std::string& name, const std::string& help, std::uint64_t count) const {
-        add(name + "_total", "counter", help, static_cast<double>(count));
-    }
-    void seconds(const std::string& name, const char* help, std::optional<double> ms) const {
-        if (ms) {
-            gauge(name + "_seconds", help, *ms / 1000);
-        }
-    }
-    void latency(const std::string& name, const char* help, auto us_p50,
-                 std::optional<double> us_p99 = {}) const {
-        with("quantile", "0.5")
-            .add(name + "_seconds", "summary", help, static_cast<double>(us_p50) / 1e6);
-        if (us_p99) {
-            with("quantile", "0.99").add(name + "_seconds", "summary", help, *us_p99 / 1e6);
-        }
-    }
-    void label(const char* name, const char* what, const char* key, const std::string& text) const {
-        with(key, text).gauge(
-            name, fmt::format("{}, in the label {}; the value is always 1.", what, key), 1);
-    }
-    // One sample for each of `all`, in a label with the name of the metric.
-    void choice(const char* name, const char* help, std::initializer_list<const char*> all,
-                const std::string& current) const {
-        for (const char* const each : all) {
-            with(name, each).gauge(name, help, current == each);
-        }
-    }
-    void volume_state(const char* help, const auto& volume) const {
-        using enum ring_state;
-        choice("state", help,
-               {ring_state_name(waiting_for_volume), ring_state_name(watching_slot),
-                ring_state_name(running), "silent", ring_state_name(volume_lost),
-                ring_state_name(refused), ring_state_name(stopped)},
-               volume_state_text(volume.state, volume.io_pending_ms));
-    }
-    // A sample only if the device has failed. A name such as EIO says more than the number.
-    void io_error(int io_errno) const {
-        if (io_errno > 0) {
-            const char* const known = strerrorname_np(io_errno);
-            label("io_error", "Error from the failing device", "error",
-                  known != nullptr ? known : std::to_string(io_errno));
-        }
-    }
-};
 
 template <class Status>
 void add_daemon(const sampler& all, const std::optional<Status>& status) {
@@ -321,38 +228,8 @@ void add_ring(const sampler& out, const control::ring_status& ring) {
     add_copy(out.about("copy"), ring.copy);
 }
 
-void add_relay(const sampler& out, const control::relay_status& relay) {
-    out.gauge("ready", "Whether nothing keeps the relay off on this node.", relay.problems.empty());
-    for (const auto& port : relay.ports) {
-        const auto relayed = out.with_node(port)
-                                 .with("neighbour", port.neighbour_name)
-                                 .with("interface", port.interface);
-        relayed.gauge("addresses", "Addresses of the node for which the neighbour answers now.",
-                      port.addresses.size());
-        if (port.proven) {
-            relayed.gauge("proven",
-                          "Whether a ping from each address is answered through the relay.",
-                          *port.proven);
-        }
-    }
-    for (const auto& each : relay.interfaces) {
-        out.with("interface", each.name)
-            .gauge("covered", "Whether the relay would take over from this interface.",
-                   each.covered);
-    }
-    out.total("packets_sent", "Relayed packets sent over the ring.", relay.packets_sent);
-    out.total("bytes_sent", "Relayed bytes sent over the ring.", relay.bytes_sent);
-    out.total("packets_received", "Relayed packets received over the ring.",
-              relay.packets_received);
-    out.total("bytes_received", "Relayed bytes received over the ring.", relay.bytes_received);
-    out.total("packets_dropped", "Packets of the relay for which the ring had no room.",
-              relay.packets_dropped);
-}
-
 void add_ring_daemon(const sampler& out, const control::ring_daemon_status& status) {
-    if (status.relay) {
-        add_relay(out.about("relay"), *status.relay);
-    }
+    add_relay_metrics(out.about("relay"), status);
     if (status.node_list) {
         out.gauge("node_list_current",
                   "Whether diskhbd is using the current node list from corosync.conf; 0 until "

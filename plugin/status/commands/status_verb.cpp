@@ -29,6 +29,7 @@
 #include "plugin/text/version_text.hpp"
 #include "plugin/traffic/commands/peer_text.hpp"
 #include "plugin/traffic/commands/route_text.hpp"
+#include "plugin/traffic/relay/commands/relay_status.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -171,7 +172,7 @@ std::string status_lines(const control::ring_daemon_status& status) {
         text += ring_lines(ring);
     }
     text += status.paths ? path_lines(*status.paths) : "";
-    text += status.relay ? relay_lines(*status.relay) : "";
+    text += relay_lines(status);
     return text + (status.peers ? peer_path_lines(*status.peers) : "") + route_lines(status.routes);
 }
 

@@ -262,13 +262,6 @@ void look_at_key(const volume_key& key, setup_check_facts& input) {
     }
 }
 
-void look_at_relay(const host_config& config, setup_check_facts& input) {
-    const auto interfaces = survey_relay(config, input.links.value_or(corosync::link_report()), {});
-    std::ranges::move(health::relay_warnings(interfaces), std::back_inserter(input.of_host));
-    input.of_host.push_back({finding::severity::note,
-                             "the relay " + health::relay_coverage(interfaces), "", "network"});
-}
-
 void look_at_services(const host_config& config, setup_check_facts& input) {
     const auto found = std::back_inserter(input.of_host);
     const auto keys = health::service_keys_in(config);
@@ -347,8 +340,8 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
         input.of_host.push_back(last_drill_finding(read_last_drill(), std::time(nullptr)));
     }
     look_at_services(config, input);
-    if (!is_watch && config.has_relay()) {
-        look_at_relay(config, input);
+    if (!is_watch) {
+        check_relay(config, input.links.value_or(corosync::link_report()), input.of_host);
     }
     look_at_firewall(firewall, input);
     auto dlm = find_dlm_facts(input.conf, firewall);

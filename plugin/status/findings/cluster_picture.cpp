@@ -10,6 +10,7 @@
 #include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/status/findings/verdict.hpp"
 #include "plugin/text/path_text.hpp"
+#include "plugin/traffic/relay/findings/relay_check.hpp"
 #include "plugin/volume/findings/seal_check.hpp"
 
 namespace diskhb::cli {
@@ -22,8 +23,8 @@ bool is_in_use(const control::route_status& route) {
 }
 
 std::string ring_use_of(const control::ring_daemon_status& status) {
-    if (status.relay && !status.relay->ports.empty()) {
-        return relay_text(status.relay->ports.front()) + "; repair that NIC";
+    if (auto text = relay_use(status); !text.empty()) {
+        return text;
     }
     if (const auto route = std::ranges::find_if(status.routes, is_in_use);
         route != status.routes.end()) {
@@ -60,25 +61,6 @@ node_facts facts_in(const ring_answer& daemon, const corosync::link_report& link
         rings[index].link = ring_links[index];
     }
     return facts_without_daemon(rings, links, daemon.problem);
-}
-
-std::vector<std::string> relay_findings(const control::ring_daemon_status& status) {
-    const auto relay = status.relay.value_or(control::relay_status());
-    std::vector<std::string> found;
-    for (const auto& port : relay.ports) {
-        if (!port.addresses.empty()) {
-            found.push_back(fmt::format("{}, which has lost the NIC of {}; repair it",
-                                        relay_text(port), port.addresses.front()));
-        }
-        if (!port.shortfall.empty()) {
-            found.push_back(fmt::format("the relay does not serve all clients of {}: {}", port.name,
-                                        port.shortfall));
-        }
-    }
-    for (const auto& problem : relay.problems) {
-        found.push_back(status.name + ": " + problem);
-    }
-    return found;
 }
 
 std::string copy_fault_of(const control::ring_status& ring) {

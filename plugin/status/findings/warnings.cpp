@@ -94,36 +94,6 @@ std::vector<finding> service_warnings(const service_facts& facts) {
     return found;
 }
 
-// Clients would fare as without the relay.
-std::vector<finding> relay_warnings(const std::vector<cli::relay_interface>& interfaces) {
-    std::vector<finding> found;
-    for (const auto& each : interfaces) {
-        if (!each.withdrawn_by.empty()) {
-            found.push_back(
-                {finding::severity::advice, each.withdrawal(), each.setting, "network"});
-        }
-    }
-    return found;
-}
-
-// Only diskhbd learns which subnets the other nodes have.
-std::string relay_coverage(const std::vector<cli::relay_interface>& interfaces) {
-    std::vector<std::string> covered;
-    std::string others;
-    for (const auto& each : interfaces) {
-        if (each.why_not_covered.empty()) {
-            covered.push_back(each.name);
-        } else {
-            others += fmt::format("; not {}, since {}", each.name, each.why_not_covered);
-        }
-    }
-    if (covered.empty()) {
-        return "covers no interface" + others;
-    }
-    return fmt::format("covers {}, if another node is in the same subnet{}",
-                       fmt::join(covered, ", "), others);
-}
-
 std::optional<finding> pair_warning(const corosync::corosync_conf& conf) {
     const auto is_set = [&](const char* key) { return conf.find(key).value_or("0") != "0"; };
     if (conf.nodes.size() != 2 || conf.nodes[0].votes != conf.nodes[1].votes ||

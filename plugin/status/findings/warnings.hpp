@@ -12,7 +12,6 @@
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/net/network_use.hpp"
 #include "plugin/paths/keys/path_rules.hpp"
-#include "plugin/traffic/relay/findings/relay_check.hpp"
 
 namespace diskhb::health {
 
@@ -26,11 +25,6 @@ struct service_facts {
 };
 // The risks of the chosen value of `services`.
 std::vector<finding> service_warnings(const service_facts& facts);
-
-// A network manager that defeats the relay.
-std::vector<finding> relay_warnings(const std::vector<cli::relay_interface>& interfaces);
-// Such as "covers eth0, if another node is in the same subnet; not eth1, since ...".
-std::string relay_coverage(const std::vector<cli::relay_interface>& interfaces);
 
 // For two nodes of which neither has quorum alone.
 std::optional<finding> pair_warning(const corosync::corosync_conf& conf);

@@ -6,6 +6,7 @@
 #include "base/thread_name.hpp"
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/sensor/client_evidence.hpp"
+#include "plugin/traffic/relay/relay_scope.hpp"
 #include "plugin/volume/volume_interfaces.hpp"
 
 namespace diskhb::ringd {

@@ -8,6 +8,7 @@
 #include "plan_fixture.hpp"
 #include "plugin/host/units.hpp"
 #include "plugin/quorum/keys/quorum_config.hpp"
+#include "plugin/traffic/relay/setup/relay_plan.hpp"
 
 namespace diskhb::cli {
 
@@ -144,7 +145,7 @@ class model_node {
             input.record = {beside_conf(before_suffix), beside_conf(with_suffix)};
         }
         input.planned_text = beside_conf(quorumd::planned_suffix);
-        input.host.has_relay_drop_in = files.contains(daemon::relay_drop_in);
+        input.host.has_relay_drop_in = files.contains(relay_drop_in);
         input.pacemaker.runs = has_pacemaker;
         std::string resources;
         for (const auto& type : agents) {

@@ -179,7 +179,7 @@ class story {
             text = undone(text, node.conf(), {link}, false, {text, text});
         }
         if (one_in(6)) {
-            node.files.erase(daemon::relay_drop_in);
+            node.files.erase(relay_drop_in);
         }
         node.has_pacemaker |= one_in(3);
         if (command.is_repair() && expected.rings.size() == 2 && one_in(2)) {
@@ -234,7 +234,7 @@ void expect_state(const model_node& node, const story& told) {
     EXPECT_EQ(node.enabled, units);
     EXPECT_EQ(node.running, units);
     EXPECT_EQ(!node.served.empty() && node.loaded.has_relay, expected.has_relay);
-    EXPECT_EQ(node.files.contains(daemon::relay_drop_in), expected.has_relay);
+    EXPECT_EQ(node.files.contains(relay_drop_in), expected.has_relay);
     if (!expected.rule.empty()) {
         EXPECT_EQ(layout.service_rule, expected.rule);
         EXPECT_EQ(node.loaded.service_rule, expected.rule);

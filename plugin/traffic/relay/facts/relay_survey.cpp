@@ -11,6 +11,7 @@
 #include "base/content_of.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/traffic/keys/route_config.hpp"
+#include "plugin/traffic/relay/relay_scope.hpp"
 #include "plugin/volume/volume_interfaces.hpp"
 
 namespace diskhb::cli {
@@ -158,6 +159,17 @@ std::vector<relay_interface> survey_relay(const host_config& config,
         }
     }
     return all;
+}
+
+void check_relay(const host_config& config, const corosync::link_report& links,
+                 std::vector<finding>& found) {
+    if (!config.has_relay()) {
+        return;
+    }
+    const auto interfaces = survey_relay(config, links, {});
+    std::ranges::move(relay_warnings(interfaces), std::back_inserter(found));
+    found.push_back(
+        {finding::severity::note, "the relay " + relay_coverage(interfaces), "", "network"});
 }
 
 }  // namespace diskhb::cli

@@ -15,6 +15,10 @@ std::vector<relay_interface> survey_relay(const host_config& config,
                                           const corosync::link_report& links,
                                           std::vector<std::string> volumes);
 
+// For `diskhb check`. Adds nothing unless the relay is on.
+void check_relay(const host_config& config, const corosync::link_report& links,
+                 std::vector<finding>& found);
+
 // By the output of NetworkManager --print-config.
 bool ignores_carrier(const std::string& configuration, const std::string& interface);
 // By a .network file of systemd-networkd, followed by its drop-ins.

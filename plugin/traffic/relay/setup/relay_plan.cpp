@@ -3,9 +3,28 @@
 
 #include <fmt/format.h>
 
-#include "plugin/status/findings/warnings.hpp"
+#include <filesystem>
+
+#include "plugin/traffic/relay/facts/relay_survey.hpp"
 
 namespace diskhb::cli {
+namespace {
+
+constexpr const char* relay_rights = R"(# For relay = true in diskhb.toml(5).
+[Service]
+CapabilityBoundingSet=CAP_BPF
+AmbientCapabilities=CAP_BPF
+SystemCallFilter=bpf
+)";
+
+}  // namespace
+
+void survey_for_relay(plan_facts& input, const corosync::link_report& links) {
+    if (!input.wish.remove && input.wish.relay.value_or(input.config.has_relay()) &&
+        input.host.relay.empty()) {
+        input.host.relay = survey_relay(input.config, links, input.wish.volumes);
+    }
+}
 
 void describe_relay(const plan_facts& input, setup_plan& plan) {
     if (!input.config.has_relay()) {
@@ -13,12 +32,25 @@ void describe_relay(const plan_facts& input, setup_plan& plan) {
             "If a NIC fails, a neighbour answers ARP for its addresses, and its clients' traffic "
             "crosses the SAN{}. Services stay while that works. diskhbd gets CAP_BPF for it.",
             input.seal.is_used ? "" : " unencrypted"));
-        plan.price.push_back("The relay " + health::relay_coverage(input.host.relay) + ".");
+        plan.price.push_back("The relay " + relay_coverage(input.host.relay) + ".");
     } else if (input.wish.relay) {
-        plan.notes.push_back("the relay " + health::relay_coverage(input.host.relay));
+        plan.notes.push_back("the relay " + relay_coverage(input.host.relay));
     }
-    std::ranges::transform(health::relay_warnings(input.host.relay), std::back_inserter(plan.notes),
+    std::ranges::transform(relay_warnings(input.host.relay), std::back_inserter(plan.notes),
                            &finding::line);
+}
+
+std::vector<setup_action> relay_drop_in_actions(const plan_facts& input, bool is_wanted) {
+    const setup_action reload{{"systemctl", "daemon-reload"}};
+    // Also after a run that was interrupted before the reload.
+    if (is_wanted && !(input.host.has_relay_drop_in && input.running.has_relay)) {
+        return {{.command = {}, .file = relay_drop_in, .content = relay_rights}, reload};
+    }
+    if (!is_wanted && input.host.has_relay_drop_in) {
+        const std::string folder = std::filesystem::path(relay_drop_in).parent_path();
+        return {{{"rm", "-f", relay_drop_in}}, {{"rmdir", folder}, true}, reload};
+    }
+    return {};
 }
 
 }  // namespace diskhb::cli

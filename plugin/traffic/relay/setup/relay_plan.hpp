@@ -1,12 +1,20 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What the plan says about the relay.
+// The relay's share of the set-up.
 #pragma once
 
 #include "plugin/setup/setup_plan.hpp"
 
 namespace diskhb::cli {
 
-// For a set-up that leaves the relay on.
+inline constexpr const char* relay_drop_in = "/etc/systemd/system/diskhbd.service.d/relay.conf";
+
+// Reads the host's interfaces once, if the relay is wanted.
+void survey_for_relay(plan_facts& input, const corosync::link_report& links);
+
+// What the plan says about a relay that stays on or is turned on.
 void describe_relay(const plan_facts& input, setup_plan& plan);
+
+// None if the unit of diskhbd has the rights that are wanted.
+std::vector<setup_action> relay_drop_in_actions(const plan_facts& input, bool is_wanted);
 
 }  // namespace diskhb::cli

@@ -11,7 +11,7 @@
 #include "plugin/sensor/relay_proof.hpp"
 #include "plugin/traffic/relay/facts/relay_survey.hpp"
 #include "plugin/traffic/relay/relay_message.hpp"
-#include "plugin/volume/volume_interfaces.hpp"
+#include "plugin/traffic/relay/relay_scope.hpp"
 
 namespace diskhb::ringd::proof_tests {
 namespace {

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/traffic/relay/findings/relay_check.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace diskhb::cli {
+
+// Clients would fare as without the relay.
+std::vector<finding> relay_warnings(const std::vector<relay_interface>& interfaces) {
+    std::vector<finding> found;
+    for (const auto& each : interfaces) {
+        if (!each.withdrawn_by.empty()) {
+            found.push_back(
+                {finding::severity::advice, each.withdrawal(), each.setting, "network"});
+        }
+    }
+    return found;
+}
+
+// Only diskhbd learns which subnets the other nodes have.
+std::string relay_coverage(const std::vector<relay_interface>& interfaces) {
+    std::vector<std::string> covered;
+    std::string others;
+    for (const auto& each : interfaces) {
+        if (each.why_not_covered.empty()) {
+            covered.push_back(each.name);
+        } else {
+            others += fmt::format("; not {}, since {}", each.name, each.why_not_covered);
+        }
+    }
+    if (covered.empty()) {
+        return "covers no interface" + others;
+    }
+    return fmt::format("covers {}, if another node is in the same subnet{}",
+                       fmt::join(covered, ", "), others);
+}
+
+std::string relay_text(const control::relayed_port_status& port) {
+    return fmt::format("{} {} for {}", port.neighbour_name,
+                       port.proven.value_or(true) ? "relays" : "tries to relay", port.name);
+}
+
+std::string relay_use(const control::ring_daemon_status& status) {
+    if (!status.relay || status.relay->ports.empty()) {
+        return {};
+    }
+    return relay_text(status.relay->ports.front()) + "; repair that NIC";
+}
+
+std::vector<std::string> relay_findings(const control::ring_daemon_status& status) {
+    const auto relay = status.relay.value_or(control::relay_status());
+    std::vector<std::string> found;
+    for (const auto& port : relay.ports) {
+        if (!port.addresses.empty()) {
+            found.push_back(fmt::format("{}, which has lost the NIC of {}; repair it",
+                                        relay_text(port), port.addresses.front()));
+        }
+        if (!port.shortfall.empty()) {
+            found.push_back(fmt::format("the relay does not serve all clients of {}: {}", port.name,
+                                        port.shortfall));
+        }
+    }
+    for (const auto& problem : relay.problems) {
+        found.push_back(status.name + ": " + problem);
+    }
+    return found;
+}
+
+}  // namespace diskhb::cli
