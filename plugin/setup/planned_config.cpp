@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "plugin/quorum/setup/wanted_quorum.hpp"
 #include "plugin/setup/config_edit.hpp"
 #include "plugin/setup/wanted_layout.hpp"
 #include "plugin/text/text.hpp"
@@ -124,26 +125,6 @@ std::string with_rings(const plan_facts& input, std::string text, const health::
         }
     }
     return text;
-}
-
-std::string with_quorum(const plan_facts& input, const std::string& text,
-                        const health::layout& written, const health::layout& target) {
-    const auto& path = input.config.path;
-    if (!target.quorum) {
-        return written.quorum ? without_quorum_tables(text, path) : text;
-    }
-    const auto& [mode, volumes] = *target.quorum;
-    if (written.quorum) {
-        return mode == written.quorum->mode ? text : with_key(text, path, "quorum", "mode", mode);
-    }
-    if (const auto* const theirs = input.common_config(); theirs != nullptr && theirs->has_quorum) {
-        return text + "\n" + quorum_tables(theirs->text.value_or(""));
-    }
-    word_list quoted(volumes.size());
-    std::ranges::transform(volumes, quoted.begin(),
-                           [](const auto& each) { return toml_string(each); });
-    return fmt::format("{}{}\n[quorum]\nmode = {}\nvolumes = {}\n", text,
-                       text.ends_with('\n') ? "" : "\n", toml_string(mode), toml_list(quoted));
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "plugin/pacemaker/findings/service_check.hpp"
 #include "plugin/paths/keys/path_rules.hpp"
 #include "plugin/quorum/setup/setup_quorum.hpp"
+#include "plugin/quorum/setup/wanted_quorum.hpp"
 #include "plugin/ring/setup/ring_place.hpp"
 
 namespace diskhb::cli {
@@ -50,49 +51,6 @@ void refuse_idle_choice(const plan_facts& input, const health::layout& wanted) {
                           fmt::format("{} needs Pacemaker or Proxmox VE, but this node has "
                                       "neither; start Pacemaker, or leave the option out",
                                       flag));
-    }
-}
-
-// The other nodes, or a daemon that still runs, know what the file has lost.
-health::quorum_layout new_quorum(const plan_facts& input, const ring_list& rings) {
-    const auto& wish = input.wish;
-    if (const auto* const theirs = input.common_config(); theirs != nullptr && theirs->has_quorum) {
-        return health::layout_in(*theirs).quorum.value_or(health::quorum_layout());
-    }
-    if (const auto voting = health::state_of({}, {}, input.cluster, {}).voting) {
-        return *voting;
-    }
-    if (wish.quorum_volume.empty() && !rings.empty() &&
-        !leading_ring(input, rings).received.empty()) {
-        throw setup_error(
-            exit_usage,
-            "a quorum disk cannot use copies; name a volume at a third site with --quorum-volume");
-    }
-    health::quorum_layout quorum;
-    if (input.conf.find("quorum.device.votes") == "1" && input.conf.nodes.size() > 2) {
-        quorum.mode = "tie-breaker";
-    }
-    quorum.mode = wish.quorum_mode.empty() ? quorum.mode : wish.quorum_mode;
-    quorum.volumes = {wish.quorum_volume.empty() ? input.leading_volume() : wish.quorum_volume};
-    return quorum;
-}
-
-void edit_quorum(const plan_facts& input, health::layout& wanted) {
-    const auto& wish = input.wish;
-    auto& quorum = wanted.quorum;
-    if (quorum && !wish.quorum_volume.empty() && !is_among(quorum->volumes, wish.quorum_volume)) {
-        throw setup_error(
-            exit_config,
-            fmt::format("{}: the quorum disk is not on {}; remove it first with --quorum=none",
-                        input.config.path, wish.quorum_volume));
-    }
-    wanted.has_device = wants_device(input);
-    if (!wanted.has_device && (wish.without_quorum || wish.is_repair())) {
-        quorum.reset();
-    } else if (quorum) {
-        quorum->mode = wish.quorum_mode.empty() ? quorum->mode : wish.quorum_mode;
-    } else if (wanted.has_device) {
-        quorum = new_quorum(input, wanted.rings);
     }
 }
 
