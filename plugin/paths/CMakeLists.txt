@@ -4,7 +4,7 @@ target_sources(diskhb_paths PRIVATE flow_watch.cpp link_muter.cpp loss_proof.cpp
     episode/episode_journal.cpp episode/episode_list.cpp episode/episode_service.cpp episode/nic_signs.cpp
     episode/node_signs.cpp episode/pair_signs.cpp episode/ring_sights.cpp episode/scene.cpp episode/sign.cpp
     replay/decision_store.cpp replay/path_recorder.cpp replay/reason_watch.cpp replay/step_tape.cpp
-    tap/packet_log.cpp tap/packet_tap.cpp tap/tap_table.cpp tap/tapped_flow.cpp)
+    tap/packet_log.cpp tap/packet_tap.cpp tap/tapped_flow.cpp)
 target_sources(diskhb_paths_policy PRIVATE policy/blame_policy.cpp policy/closing_policy.cpp
     policy/cluster_map.cpp policy/copy_policy.cpp policy/path_policy.cpp policy/quorum_forecast.cpp
     policy/side_ranking.cpp policy/split_evidence.cpp)

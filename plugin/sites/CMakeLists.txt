@@ -6,6 +6,6 @@ target_sources(diskhb_command PRIVATE commands/copy_verb.cpp)
 target_sources(diskhb_config PRIVATE keys/volume_roles.cpp)
 target_sources(diskhb_setup PRIVATE setup/sites.cpp)
 
-add_executable(diskhb-copyd daemon/copy_daemon.cpp daemon/main.cpp daemon/target_check.cpp)
+add_executable(diskhb-copyd daemon/copy_daemon.cpp daemon/main.cpp)
 target_link_libraries(diskhb-copyd PRIVATE diskhb_daemon diskhb_volume)
 install(TARGETS diskhb-copyd DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)

@@ -2,11 +2,12 @@
 #include "plugin/pacemaker/unit/attribute_writer.hpp"
 
 #include <spdlog/logger.h>
+#include <systemd/sd-journal.h>
 
 #include <filesystem>
 
+#include "base/printable.hpp"
 #include "diskhb/copy.hpp"
-#include "plugin/daemon/journal.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/host/file.hpp"
 #include "plugin/host/network_record.hpp"
@@ -24,8 +25,10 @@ constexpr std::chrono::seconds write_patience{1};
 // spdlog has no priority "notice".
 void log_as_agent(spdlog::logger& log, agent_kind kind, const rules::agent_event& event) {
     if (daemon::is_journal(STDERR_FILENO)) {
-        daemon::send_to_journal(fmt::format("diskhb-{}", name_of(kind)), event.priority, event.text,
-                                event.message_id);
+        const auto identifier = fmt::format("diskhb-{}", name_of(kind));
+        (void)sd_journal_send("MESSAGE=%s", printable(event.text).c_str(), "MESSAGE_ID=%s",
+                              event.message_id, "PRIORITY=%i", event.priority,
+                              "SYSLOG_IDENTIFIER=%s", identifier.c_str(), nullptr);
     } else if (event.priority <= LOG_ERR) {
         log.error("{}", event.text);
     } else {

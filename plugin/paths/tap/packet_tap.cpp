@@ -6,11 +6,14 @@
 #include <pthread.h>
 
 #include <algorithm>
+#include <boost/endian/conversion.hpp>
 #include <mutex>
 #include <system_error>
 
 #include "base/clock.hpp"
 #include "base/realtime_thread.hpp"
+#include "plugin/firewall/detour_table.hpp"
+#include "plugin/notes/receipt.hpp"
 
 namespace diskhb::ringd {
 
@@ -30,6 +33,29 @@ constexpr unsigned batches_in_a_turn = 256;
 
 std::chrono::nanoseconds tap_time() noexcept {
     return std::chrono::nanoseconds(system_clock().now_ns());
+}
+
+// The nftables table inet diskhb_tap, whose rules show knet's packets to a packet_log. They give no
+// verdict on those packets, and do nothing without a reader. `own`: this node's address and knet's
+// port on each network link. Receipts go to `receipt_port`.
+// A packet is seen before any firewall can drop it, and acknowledged after all have accepted it.
+nft_table tap_table(const std::set<std::pair<net::ip_address, std::uint16_t>>& own,
+                    std::uint16_t receipt_port, std::uint16_t group) {
+    if (own.empty()) {
+        return {};
+    }
+    std::string output = "chain output { type filter hook output priority -350; policy accept;\n";
+    std::string input =
+        "chain input { type filter hook input priority 2000000000; policy accept;\n";
+    for (const auto& [address, port] : own) {
+        constexpr const char* rule = "udp dport {} {} log group {}\n";
+        output += fmt::format(rule, port, address_match("saddr", address), group);
+        input += fmt::format(rule, port, address_match("daddr", address), group);
+    }
+    // Read from the log, a receipt never comes before the packets that it names.
+    input += fmt::format("udp dport {} @th,64,32 {:#x} log group {} queue-threshold 1 drop\n",
+                         receipt_port, boost::endian::endian_reverse(receipt::magic), group);
+    return {.chains = output + "}\n" + input + "}\n", .rule_count = 2 * own.size() + 1};
 }
 
 std::string log_error_text(int error) {

@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "base/priority_mutex.hpp"
-#include "plugin/paths/tap/tap_table.hpp"
+#include "plugin/firewall/table_keeper.hpp"
 #include "plugin/paths/tap/tapped_flow.hpp"
 
 namespace diskhb::ringd {
