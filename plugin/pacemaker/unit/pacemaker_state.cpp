@@ -34,28 +34,10 @@ constexpr const char* client_name = "diskhb";
 
 std::string text_of(const char* text) { return text == nullptr ? std::string() : text; }
 
-// An attribute of an element; empty if missing.
-std::string attribute(const xmlNode* element, const char* name) {
-    xmlChar* const value = xmlGetProp(element, reinterpret_cast<const xmlChar*>(name));
-    std::string text = text_of(reinterpret_cast<const char*>(value));
-    xmlFree(value);
-    return text;
-}
-
-// The elements at the end of a path below `parent`; "*" is any name.
-std::vector<const xmlNode*> elements_at(const xmlNode* parent, const std::string& path) {
-    const auto slash = path.find('/');
-    const auto name = path.substr(0, slash);
-    std::vector<const xmlNode*> found;
-    for (const xmlNode* each = parent->children; each != nullptr; each = each->next) {
-        if (name == "*" || name == text_of(reinterpret_cast<const char*>(each->name))) {
-            const auto below = slash == std::string::npos
-                                   ? std::vector{each}
-                                   : elements_at(each, path.substr(slash + 1));
-            found.insert(found.end(), below.begin(), below.end());
-        }
-    }
-    return found;
+model::xml_node copy_of(xmlNode* root) {
+    const std::unique_ptr<xmlBuffer, void (*)(xmlBuffer*)> text(xmlBufferCreate(), xmlBufferFree);
+    (void)xmlNodeDump(text.get(), root->doc, root, 0, 0);
+    return model::xml_node(text_of(reinterpret_cast<const char*>(xmlBufferContent(text.get()))));
 }
 
 void take_ping(pcmk_ipc_api_t*, enum pcmk_ipc_event event, crm_exit_t status, void* data,
@@ -88,31 +70,29 @@ bool is_true(const std::string& text, std::string_view word) {
                             text.find_first_not_of("0123456789") == std::string::npos);
 }
 
-void take_cib(const xmlNode* cib, control::cib_status& result) {
-    result.version = attribute(cib, "admin_epoch") + "." + attribute(cib, "epoch") + "." +
-                     attribute(cib, "num_updates");
-    result.quorate = attribute(cib, "have-quorum") == "1";
-    const auto dc = attribute(cib, "dc-uuid");
+void take_cib(const model::xml_node& cib, control::cib_status& result) {
+    result.version = cib["admin_epoch"] + "." + cib["epoch"] + "." + cib["num_updates"];
+    result.quorate = cib["have-quorum"] == "1";
+    const auto dc = cib["dc-uuid"];
     // These determine how Pacemaker reacts to a loss of nodes.
     constexpr std::array wanted = {"stonith-enabled",  "fencing-enabled",      "no-quorum-policy",
                                    "maintenance-mode", "node-health-strategy", "have-watchdog"};
-    for (const auto* pair :
-         elements_at(cib, "configuration/crm_config/cluster_property_set/nvpair")) {
-        const auto name = attribute(pair, "name");
+    for (const auto& pair : cib.all("configuration/crm_config/cluster_property_set/nvpair")) {
+        const auto name = pair["name"];
         if (std::find(wanted.begin(), wanted.end(), name) != wanted.end()) {
-            result.options.emplace_back(name, attribute(pair, "value"));
+            result.options.emplace_back(name, pair["value"]);
         }
     }
-    for (const auto* node : elements_at(cib, "configuration/nodes/node")) {
+    for (const auto& node : cib.all("configuration/nodes/node")) {
         control::cib_node state;
-        state.name = attribute(node, "uname");
-        const auto id = attribute(node, "id");
+        state.name = node["uname"];
+        const auto id = node["id"];
         result.dc = !dc.empty() && id == dc ? state.name : result.dc;
-        for (const auto* seen : elements_at(cib, "status/node_state")) {
-            if (attribute(seen, "id") == id) {
-                state.member = is_true(attribute(seen, "in_ccm"), "true");
-                state.online = state.member && is_true(attribute(seen, "crmd"), "online") &&
-                               attribute(seen, "join") == "member";
+        for (const auto& seen : cib.all("status/node_state")) {
+            if (seen["id"] == id) {
+                state.member = is_true(seen["in_ccm"], "true");
+                state.online =
+                    state.member && is_true(seen["crmd"], "online") && seen["join"] == "member";
             }
         }
         result.nodes.push_back(state);
@@ -161,7 +141,7 @@ control::cib_status ask_cib() {
         result.error = error != pcmk_ok ? pcmk_strerror(error) : "the CIB is empty";
     } else {
         result.connected = true;
-        take_cib(document, result);
+        take_cib(copy_of(document), result);
     }
     if (document != nullptr) {
         xmlFreeDoc(document->doc);
