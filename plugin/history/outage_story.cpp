@@ -388,9 +388,17 @@ class story_writer {
                 return "diskhb used the ring again " + between_text(what, names_);
             case kind::standby:
                 return "diskhb ended the standby of " + who(what);
-            default:
-                return {};
+            case kind::unknown:
+            case kind::links_down:
+            case kind::node_left:
+            case kind::on_ring:
+            case kind::duplicates:
+            case kind::peers_on_ring:
+            case kind::relay:
+            case kind::fencing:
+                break;
         }
+        return {};
     }
 
     // For what has no step for its end, or more than one begin.

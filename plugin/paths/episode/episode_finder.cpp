@@ -26,9 +26,18 @@ bool supersedes(const sighting& later, const sighting& gone) {
         case peers_on_ring:
         case relay:
             return shares_node && (later.kind == ring_closed || later.kind == ring_stands_back);
-        default:
-            return false;
+        case unknown:
+        case network_faulty:
+        case links_down:
+        case quorum_lost:
+        case node_left:
+        case ring_closed:
+        case ring_stands_back:
+        case standby:
+        case fencing:
+            break;
     }
+    return false;
 }
 
 }  // namespace
