@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """`diskhb slot` on a running cluster with ring and quorum device. Needs three node ids, of which the
-last two are above 8: tests/lab/run --ids 7,100,65535 tools/test_slots.py
+last two are above 8: tests/lab/run --ids 7,100,65535 volume/test_slots.py
 
 Two nodes add slots at the same moment. Then the last node loses its slot, joins the cluster without
 one, and gets another one, while the daemons of the other nodes keep running under a CPG stream.

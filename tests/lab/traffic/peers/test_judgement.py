@@ -18,7 +18,7 @@ from scenario import run, settle, wait_link
 from stream import Stream
 from tcp_stream import TcpStreams
 
-sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../faults"))
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../paths"))
 from fault_lab import FaultLab, causes, path_changes, reference_build  # noqa: E402
 
 COUNTER = ("add table inet site; add chain inet site out { type filter hook postrouting priority 0; }; "

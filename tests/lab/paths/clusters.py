@@ -22,7 +22,7 @@ class Cluster:
         self.name = " ".join([row.name, *variant])
         self.result = None
         self.output = ""
-        self._argv = [os.path.join(HERE, "../run"), "faults/measure.py", row.name, str(seconds), *variant]
+        self._argv = [os.path.join(HERE, "../run"), "paths/measure.py", row.name, str(seconds), *variant]
         self._child = self._file = None
 
     def start(self):

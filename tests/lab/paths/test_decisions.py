@@ -20,7 +20,7 @@ from plain_lab import diskhb
 from sandbox import wait_until
 from scenario import run, settle
 
-sys.path += [os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", folder) for folder in ("relay", "setup")]
+sys.path += [os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", folder) for folder in ("traffic/relay", "setup")]
 from living import add_volume  # noqa: E402
 from relay_lab import RelayLab  # noqa: E402
 
