@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# The fuzz targets; see tests/README.md. The preset "fuzz" builds a libFuzzer program for each. All other
+# The fuzz targets; see tests/fuzz/README.md. The preset "fuzz" builds a libFuzzer program for each. All other
 # presets build one program for all, which CTest runs.
 if(DISKHB_SANITIZE MATCHES "fuzzer")
     set(with_libfuzzer ON)

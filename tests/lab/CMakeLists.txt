@@ -529,7 +529,7 @@ tests_need("namespaces ${DISKHB_CLUSTER} /dev/fuse nbdkit nbdfuse" lab.quorum_pa
 tests_need("root ${DISKHB_CLUSTER} pacemakerd ping pcs" lab.situation_cable)
 tests_need("root ${DISKHB_CLUSTER} sshd ssh" lab.setup_plain)
 
-# The cluster tests that guard the law, by the part of CI that has them (tests/README.md).
+# The cluster tests that guard the law, by the part of CI that has them (tests/runner/README.md).
 set(law situation_hanging situation_relay services_standby setup_guests relay_firewall relay_second-nic
     situation_standby situation_kill-corosync-passive-full quorum_corosync_crash situations_judge
     situations_story_judge stories_planted_apply)

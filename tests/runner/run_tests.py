@@ -3,7 +3,7 @@
 """Runs the CTest tests of a build folder, for tests/run and .ci/run. No other place repeats a test.
 
 Tests that compute run first, then those that depend on time, so that the former cannot stall the
-latter. The exit code is 0, 1, or 99 after a breach of the law. tests/README.md has the rules.
+latter. The exit code is 0, 1, or 99 after a breach of the law. tests/runner/README.md has the rules.
 """
 import argparse
 import contextlib

@@ -54,7 +54,7 @@ check() {
     fi
 }
 
-# breach TEXT: records a breach of the law (tests/README.md). The test ends after the current check.
+# breach TEXT: records a breach of the law (tests/runner/README.md). The test ends after the current check.
 breach() {
     echo "$*" >"$folder/breach"
     return 1

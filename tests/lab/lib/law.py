@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""How a test reports a breach of the law (tests/README.md); tests/support/checks.sh does the same."""
+"""How a test reports a breach of the law (tests/runner/README.md); tests/support/checks.sh does the same."""
 
 EXIT_CODE = 99
 # CTest does not pass exit codes on, so tests/run looks for this text.

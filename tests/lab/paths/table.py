@@ -14,7 +14,7 @@ With an option of "stories", it plays random stories instead; --list then shows 
 
 Exit code: 0 if every row reaches its goal, or no story violates a rule, apart from
 tests/lab/known_failures.toml; 1 if not; 2 for wrong arguments; 77 without root;
-99 after a breach of the law (tests/README.md).
+99 after a breach of the law (tests/runner/README.md).
 """
 import argparse
 import json
