@@ -334,18 +334,21 @@ control::quorum_timings status_of(const timings& times) {
             times.detection.count()};
 }
 
-config::settings settings_in(const toml::table& root) {
+config::settings default_settings() {
     const auto number = [](auto value) { return std::to_string(value); };
     const timings times;
+    return {{"quorum.drop_ms", number(times.drop.count())},
+            {"quorum.heuristics.mode", "\"off\""},
+            {"quorum.interval_ms", number(times.interval.count())},
+            {"quorum.margin_ms", number(times.margin.count())},
+            {"quorum.score", "0"},
+            {"quorum.settle_ms", number(times.settle.count())},
+            {"quorum.tie_breaker", "\"lowest\""}};
+}
+
+config::settings settings_in(const toml::table& root) {
     auto all = config::settings_in(root);
-    for (const auto& [key, value] :
-         config::settings{{"quorum.drop_ms", number(times.drop.count())},
-                          {"quorum.heuristics.mode", "\"off\""},
-                          {"quorum.interval_ms", number(times.interval.count())},
-                          {"quorum.margin_ms", number(times.margin.count())},
-                          {"quorum.score", "0"},
-                          {"quorum.settle_ms", number(times.settle.count())},
-                          {"quorum.tie_breaker", "\"lowest\""}}) {
+    for (const auto& [key, value] : default_settings()) {
         if (const auto found = all.find(key); found != all.end() && found->second == value) {
             all.erase(found);
         }

@@ -127,7 +127,9 @@ std::string why_not_the_absent(const quorum_config& config,
 
 control::quorum_timings status_of(const timings& times);
 
-// As config::settings_in(), which does not know the defaults of [quorum].
+// The defaults of [quorum].
+config::settings default_settings();
+// As config::settings_in(), which does not know those.
 config::settings settings_in(const toml::table& root);
 
 }  // namespace diskhb::quorumd

@@ -26,7 +26,8 @@ key_list differing_keys(const config::settings& one, const config::settings& oth
     return keys;
 }
 
-std::string values_text(const config::settings& values, const key_list& keys) {
+std::string values_text(config::settings values, const key_list& keys) {
+    values.merge(quorumd::default_settings());
     key_list texts;
     for (const auto& key : keys) {
         texts.push_back(config::to_text(values, key));
