@@ -88,6 +88,10 @@ class node::implementation : public std::enable_shared_from_this<implementation>
         engine::ring_engine* const found = engine_.get();
         return found == nullptr ? 0 : found->unread_by(id);
     }
+    std::optional<backlog> backlog_beside(std::uint32_t id) const noexcept {
+        engine::ring_engine* const found = engine_.get();
+        return found == nullptr ? std::nullopt : found->backlog_beside(id);
+    }
 
   private:
     template <class Loop>
@@ -463,6 +467,10 @@ std::uint64_t node::count_of(counter which) const noexcept {
 
 std::uint64_t node::unread_by(std::uint32_t id) const noexcept {
     return implementation_->unread_by(id);
+}
+
+std::optional<node::backlog> node::backlog_beside(std::uint32_t id) const noexcept {
+    return implementation_->backlog_beside(id);
 }
 
 }  // namespace diskhb

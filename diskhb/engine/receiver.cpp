@@ -25,6 +25,9 @@ constexpr std::uint64_t scan_interval_ns = 1'000'000'000;
 
 // A reader that finds this much in the logs at once could be overtaken if it slept.
 constexpr std::uint64_t bulk_bytes = 64 << 10;
+// A stream waits for its slowest reader, so a node that only reads along says this often how far
+// it has come.
+constexpr std::uint64_t untold_bytes_most = 128 << 10;
 
 }  // namespace
 
@@ -458,7 +461,9 @@ void receiver::finish_cycle(std::uint64_t log_bytes, std::uint64_t now_ns) noexc
     // acknowledgement must not trigger another one.
     const bool is_measured =
         options_.read_deadline_ns != 0 || options_.source == log::block_source::copy;
-    if (owes_answer && is_measured) {
+    untold_bytes_ += peers_.size() > 1 ? log_bytes : 0;
+    if ((owes_answer && is_measured) || untold_bytes_ >= untold_bytes_most) {
+        untold_bytes_ = 0;
         board_->want_by(now_ns + acknowledge_within_ns);
     }
     // A read without frames from an unread log: it had only padding, or the batch is not there yet.

@@ -144,6 +144,9 @@ class receiver {
     bool may_be_running(std::uint32_t node_id) const noexcept;
     // peer_status::unread_by_peer of one peer; 0 if this receiver does not read that peer.
     std::uint64_t unread_by(std::uint32_t node_id, std::uint64_t our_end) const noexcept;
+    // See node::backlog_beside().
+    std::optional<std::uint64_t> unread_beside(std::uint32_t node_id, std::uint64_t our_end,
+                                               std::uint64_t now_ns) const noexcept;
     // The feature bits in `own` that every live peer read by this receiver supports.
     // Callable from any thread.
     std::uint64_t usable_features(std::uint64_t own) const noexcept;
@@ -245,8 +248,9 @@ class receiver {
     bool lost_ = false;
     bool has_volume_returned_ = false;  // no read has begun since the volume was reopened
     volume_loss loss_;
-    bool frames_came_ = false;  // frames were received since the last table read began
-    log::read_times times_;     // when the last table read was issued and completed
+    bool frames_came_ = false;        // frames were received since the last table read began
+    std::uint64_t untold_bytes_ = 0;  // read from logs since we last asked for an acknowledgement
+    log::read_times times_;           // when the last table read was issued and completed
     std::uint64_t next_poll_ns_ = 0;
     std::uint64_t poll_due_ns_ = 0;  // when the last table read was due
     std::uint64_t heeded_floor_ns_ = 0;

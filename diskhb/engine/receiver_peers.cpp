@@ -99,6 +99,21 @@ std::uint64_t receiver::unread_by(std::uint32_t node_id, std::uint64_t our_end) 
     return value_of(node_id, [&](const auto& peer) { return unread_by(peer, our_end); });
 }
 
+// A peer that has died, or whose volume stalls, must not hold up the streams between the others.
+std::optional<std::uint64_t> receiver::unread_beside(std::uint32_t node_id, std::uint64_t our_end,
+                                                     std::uint64_t now_ns) const noexcept {
+    constexpr std::uint64_t reading_ns = 500'000'000;
+    const std::lock_guard guard(lock_);
+    std::optional<std::uint64_t> most;
+    for (const peer_entry& each : peers_) {
+        if (each.published.node_id != node_id && each.echoed_beat != 0 &&
+            now_ns < each.echo_ns + reading_ns) {
+            most = std::max(most.value_or(0), unread_by(each, our_end));
+        }
+    }
+    return most;
+}
+
 // A silent peer that has seen us may only stall. Any other block may be of a run that ended long
 // ago.
 bool receiver::may_be_running(std::uint32_t node_id) const noexcept {

@@ -231,6 +231,22 @@ std::uint64_t ring_engine::unread_by(std::uint32_t node_id) noexcept {
     return unread;
 }
 
+std::optional<node::backlog> ring_engine::backlog_beside(std::uint32_t node_id) noexcept {
+    const std::uint64_t our_end = flusher_.next_sequence();
+    const std::uint64_t now_ns = context_.time->now_ns();
+    std::optional<std::uint64_t> unread;
+    for_each_receiver([&](std::size_t, const engine::receiver& each) {
+        unread = std::max(unread, each.unread_beside(node_id, our_end, now_ns));
+    });
+    if (!unread) {
+        return std::nullopt;
+    }
+    // The tail leaves readers at least a third of the log.
+    const std::uint64_t valid_bytes = superblock_.geometry.log_bytes / 3;
+    const std::uint64_t queued_bytes = context_.queue->queued_bytes();
+    return node::backlog{*unread, valid_bytes - std::min(valid_bytes, queued_bytes)};
+}
+
 bool ring_engine::may_be_running(std::uint32_t node_id) noexcept {
     bool is_so = false;
     for_each_receiver(

@@ -93,6 +93,7 @@ class ring_engine final : private send_observer, private receive_observer {
     // accepted. Callable from any thread.
     std::vector<peer_status> peers(std::uint64_t now_ns) noexcept;
     std::uint64_t unread_by(std::uint32_t node_id) noexcept;  // see node::unread_by
+    std::optional<node::backlog> backlog_beside(std::uint32_t node_id) noexcept;
     bool may_be_running(std::uint32_t node_id) noexcept;
     // Whether the node reported the feature `daemon_messages` in its last block, and all live nodes
     // support it. The node itself need not be alive: it may be reading our volume even if we cannot

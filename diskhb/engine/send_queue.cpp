@@ -136,6 +136,11 @@ std::optional<send_queue::batch> send_queue::take_batch(std::size_t least_bytes,
     return batch{rest.first(length_bytes), bytes};
 }
 
+std::size_t send_queue::queued_bytes() const noexcept {
+    const std::lock_guard guard(lock_);
+    return queued_bytes_;
+}
+
 send_queue::level send_queue::filled() const noexcept {
     const std::lock_guard guard(lock_);
     return level_locked();

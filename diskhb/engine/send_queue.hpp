@@ -58,6 +58,8 @@ class send_queue {
     // Copies the frame; wakes the flusher if arm() requested it. Error: full.
     // Callable from any thread.
     boost::system::error_code submit(packet_type type, const format::frame& content) noexcept;
+    // Of the frames that the flusher has not begun to take. Callable from any thread.
+    std::size_t queued_bytes() const noexcept;
 
     // Which calls to submit() wake the flusher. Set by the flusher before it sleeps.
     // `followed`: filled, or a frame that is not leading.

@@ -33,15 +33,23 @@ void packet_sender::send(std::uint32_t to, std::span<const std::byte> head,
 
 packet_sender::outcome packet_sender::submit(std::uint32_t to,
                                              std::span<const std::byte> datagram) {
-    if (!window_.may_send(to, std::chrono::nanoseconds(steady_ns()), ring_.unread,
-                          ring_.window_kept)) {
+    constexpr std::size_t usual_bytes = 1500;
+    const auto look_at_others = [this](std::uint32_t node_id) {
+        const auto found = ring_.backlog_beside(node_id).value_or(node::backlog{0, UINT64_MAX});
+        of_others_.limit_to(found.room_bytes / usual_bytes);
+        return found.frames;
+    };
+    const std::chrono::nanoseconds now(steady_ns());
+    if (!window_.may_send(to, now, ring_.unread, ring_.window_kept) ||
+        !of_others_.may_send(to, now, look_at_others, ring_.window_kept)) {
         return outcome::unread;
     }
     if (ring_.submit(to, datagram)) {
         return outcome::refused;
     }
-    constexpr std::size_t usual_bytes = 1500;
-    window_.on_sent(std::max<std::size_t>(1, datagram.size() / usual_bytes));
+    const std::size_t packets = std::max<std::size_t>(1, datagram.size() / usual_bytes);
+    window_.on_sent(packets);
+    of_others_.on_sent(packets);
     return outcome::sent;
 }
 

@@ -18,6 +18,7 @@ struct packet_way {
     std::function<boost::system::error_code(std::uint32_t to, std::span<const std::byte>)> submit;
     std::function<std::uint64_t(std::uint32_t by)> unread;  // how many datagrams
     std::function<bool(std::uint32_t node_id)> takes_merged;
+    std::function<std::optional<node::backlog>(std::uint32_t node_id)> backlog_beside;
     std::uint64_t window_kept = 0;  // packets that this sender leaves to others
 };
 
@@ -38,6 +39,7 @@ class packet_sender {
 
     packet_way ring_;
     route_window window_;
+    route_window of_others_;  // they read these packets too, and Corosync's behind them
     std::vector<std::byte> buffer_;
 };
 

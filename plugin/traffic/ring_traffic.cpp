@@ -86,7 +86,8 @@ packet_way ring_traffic::routed_way() {
                 return way_to(to).submit(to, packet_type::routed, datagram);
             },
             [this](std::uint32_t by) { return way_to(by).unread_by(by); },
-            [this](std::uint32_t node_id) { return ring_to(node_id).are_merged_taken(); }};
+            [this](std::uint32_t node_id) { return ring_to(node_id).are_merged_taken(); },
+            [this](std::uint32_t node_id) { return way_to(node_id).backlog_beside(node_id); }};
 }
 
 }  // namespace diskhb::ringd

@@ -40,8 +40,10 @@ class route_window {
             looked_ = now;
             take_count(packets_in(std::forward<Look>(look)(node_id)));
         }
-        return unread_ + kept < unread_most + earned_;
+        return unread_ + kept < std::min(unread_most + earned_, limit_);
     }
+    // `look` may call this.
+    void limit_to(std::uint64_t packets) { limit_ = packets; }
     void on_sent(std::uint64_t packets = 1) {
         unread_ += packets;
         sent_.push_back({packets, looked_});
@@ -81,6 +83,7 @@ class route_window {
     std::uint64_t unread_ = 0;
     std::int64_t read_ = 0;  // in this period
     std::uint64_t earned_ = 0;
+    std::uint64_t limit_ = UINT64_MAX;
     std::deque<datagram> sent_;  // those that may be unread
     std::uint64_t in_sent_ = 0;  // their packets
 };

@@ -17,6 +17,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -115,6 +116,16 @@ class node {
     // number of our frames that node `id` has not read yet (0 if it is not a peer).
     std::uint64_t count_of(counter which) const noexcept;
     std::uint64_t unread_by(std::uint32_t id) const noexcept;
+
+    // Every peer reads all our frames, also those for another node. So a stream to one node can
+    // overwrite what a slower one has yet to read.
+    struct backlog {
+        std::uint64_t frames = 0;      // that the slowest of these peers has not read yet
+        std::uint64_t room_bytes = 0;  // how large they may be in all, beside those that are queued
+    };
+    // Of the peers other than `id` that have read our blocks in the last half second; unset if
+    // there is none.
+    std::optional<backlog> backlog_beside(std::uint32_t id) const noexcept;
 
   private:
     class implementation;

@@ -126,6 +126,18 @@ TEST_F(receiver_test, records_acknowledgements_for_the_next_table_block) {
     EXPECT_EQ(acks[0], format::acknowledgement{});
 }
 
+TEST_F(receiver_test, acknowledges_a_stream_without_waiting_for_the_beat) {
+    meet();
+    for (int batch = 0; batch < 8; ++batch) {
+        ASSERT_FALSE(board_.wanted_by_ns() && batch < 4);
+        two_.clock_ns = ring_.now_ns();
+        two_.write_batch({std::string(20'000, 'x')});
+        publish(two_);
+        run(20 * ms);
+    }
+    EXPECT_TRUE(board_.wanted_by_ns());
+}
+
 TEST_F(receiver_test, tracks_which_peers_are_alive) {
     EXPECT_EQ(status(0).state, peer_state::unknown);
     meet();
@@ -439,6 +451,22 @@ TEST_F(copy_receiver_test, requests_immediate_acknowledgement_only_for_frames) {
     publish(two_);
     run(20 * ms);
     EXPECT_FALSE(board_.wanted_by_ns());
+}
+
+TEST_F(copy_receiver_test, counts_the_backlog_only_of_other_peers_that_still_read) {
+    meet();
+    two_.acknowledged = {77, 9, 0, 6};
+    three_.acknowledged = {77, 4, 0, 6};
+    publish(two_);
+    publish(three_);
+    run(20 * ms);
+    EXPECT_EQ(receiver_->unread_beside(2, 10, ring_.now_ns()), 6U);
+    EXPECT_EQ(receiver_->unread_beside(3, 10, ring_.now_ns()), 1U);
+    for (int beat = 0; beat < 6; ++beat) {
+        publish(three_);  // it writes, but reads nothing new
+        run(100 * ms);
+    }
+    EXPECT_EQ(receiver_->unread_beside(2, 10, ring_.now_ns()), std::nullopt);
 }
 
 TEST_F(copy_receiver_test, reports_which_peers_hear_us_and_their_lag) {

@@ -37,6 +37,7 @@ class packet_sender_test : public testing::Test {
     net::offload_header offloads{
         net::offload_header::needs_checksum, 4, 0, segment_bytes, ETH_HLEN + 40, 16};
     bool takes_merged = true;
+    std::optional<node::backlog> others;
     std::vector<bytes> sent;
     packet_sender::outcome last{};
     packet_sender sender{{[this](std::uint32_t /*to*/, std::span<const std::byte> datagram) {
@@ -44,7 +45,8 @@ class packet_sender_test : public testing::Test {
                               return boost::system::error_code();
                           },
                           [this](std::uint32_t /*by*/) { return sent.size(); },
-                          [this](std::uint32_t /*node_id*/) { return takes_merged; }}};
+                          [this](std::uint32_t /*node_id*/) { return takes_merged; },
+                          [this](std::uint32_t /*node_id*/) { return others; }}};
 };
 
 TEST_F(packet_sender_test, keeps_segments_merged_so_that_the_receiver_has_the_same_offloads) {
@@ -58,6 +60,19 @@ TEST_F(packet_sender_test, keeps_segments_merged_so_that_the_receiver_has_the_sa
     const auto restored = net::offloads_for(packet, got.segment_bytes, ETH_HLEN);
     EXPECT_THAT(restored, testing::Optional(testing::FieldsAre(1, 4, ETH_HLEN + headers_bytes,
                                                                segment_bytes, ETH_HLEN + 40, 16)));
+}
+
+TEST_F(packet_sender_test, waits_for_a_third_node_that_has_fallen_behind) {
+    others = {route_window::unread_most, 8 << 20};
+    send(tcp_v6(500));
+    EXPECT_EQ(last, packet_sender::outcome::unread);
+    EXPECT_THAT(sent, SizeIs(0));
+}
+
+TEST_F(packet_sender_test, sends_no_more_than_the_log_keeps_for_a_third_node) {
+    others = {100, 100 * 1500};
+    send(tcp_v6(500));
+    EXPECT_EQ(last, packet_sender::outcome::unread);
 }
 
 TEST_F(packet_sender_test, splits_them_for_an_older_node) {

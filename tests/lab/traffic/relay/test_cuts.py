@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A node loses its port, and its connections live on. The volume has 1 ms of delay.
 
-    test_cuts.py NODES [control | hardened | healthy]
+    test_cuts.py NODES [control | hardened | healthy | slow_third [MIB]]
 
 control: the same faults without diskhb; it only measures. hardened: on the hosts of lib/hardened.py, with offloads off.
-healthy: the cost on a healthy network. tests/bench measures the speed.
+healthy: the cost on a healthy network. slow_third: a stream beside a node whose way to the volume, of this size, is slow.
+tests/bench measures the speed.
 """
 import hashlib
 import json
@@ -166,5 +167,24 @@ def healthy(lab, report):
     report.check(not any(node.daemon_status()["relay"]["packets_sent"] for node in lab.nodes), "a healthy node was relayed")
 
 
-case = {each.__name__: each for each in (plain, control, hardened, healthy)}[(sys.argv + ["plain"])[2]]
-run("_".join(["relay", *sys.argv[1:]]), case, kind=RelayLab, nodes=int(sys.argv[1]), has_faults=True, at_start=prepare if case is hardened else None)
+def slow_third(lab, report):
+    lab.set_up(lambda _: None, ["--relay"])
+    lab.cut("n1")
+    third = next(node for node in lab.nodes[1:] if node is not lab.neighbour())
+    meter = Meter(lab)
+    lab.campus.far.popen(["iperf3", "--server"], stdout=subprocess.DEVNULL)
+    for delay_ms in (1, 15, 40):
+        lab.volume.set_delay(third, delay_ms)
+        meter.run_until(time.monotonic() + 1)
+        lapped = third.ring_counters()["lost_lapped"]
+        done = json.loads(lab.first.run(["iperf3", "--client", FAR[0], "--time", "10", "--parallel", "4", "--json"]).stdout)
+        rate = done["end"]["sum_received"]["bits_per_second"] / 8e6
+        report.measured(f"{delay_ms} ms: MB/s, and the frames that {third.name} has missed",
+                        [round(rate), third.ring_counters()["lost_lapped"] - lapped])
+        report.check(rate > 1, f"the stream has only {rate:.1f} MB/s")
+    meter.check_unshaken(report)
+
+
+case = {each.__name__: each for each in (plain, control, hardened, healthy, slow_third)}[(sys.argv + ["plain"])[2]]
+run("_".join(["relay", *sys.argv[1:]]), case, kind=RelayLab, nodes=int(sys.argv[1]), has_faults=True, at_start=prepare if case is hardened else None,
+    **({"volume_bytes": int(sys.argv[3]) << 20} if sys.argv[3:] else {}))
