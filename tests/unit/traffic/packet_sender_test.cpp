@@ -70,7 +70,7 @@ TEST_F(packet_sender_test, waits_for_a_third_node_that_has_fallen_behind) {
 }
 
 TEST_F(packet_sender_test, sends_no_more_than_the_log_keeps_for_a_third_node) {
-    others = {100, 100 * 1500};
+    others = {100, 150'000};
     send(tcp_v6(500));
     EXPECT_EQ(last, packet_sender::outcome::unread);
 }
