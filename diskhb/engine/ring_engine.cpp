@@ -241,8 +241,10 @@ std::optional<node::backlog> ring_engine::backlog_beside(std::uint32_t node_id) 
     if (!unread) {
         return std::nullopt;
     }
-    // The tail leaves readers at least a third of the log.
-    const std::uint64_t valid_bytes = superblock_.geometry.log_bytes / 3;
+    // The tail leaves readers at least a third of the log. A third of the smallest logs would be
+    // less than readers acknowledge at once, and no stream could flow.
+    const std::uint64_t valid_bytes =
+        std::max(superblock_.geometry.log_bytes / 3, format::log_bytes_min);
     const std::uint64_t queued_bytes = context_.queue->queued_bytes();
     return node::backlog{*unread, valid_bytes - std::min(valid_bytes, queued_bytes)};
 }
