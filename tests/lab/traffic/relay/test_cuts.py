@@ -182,6 +182,7 @@ def slow_third(lab, report):
         report.measured(f"{delay_ms} ms: MB/s, and the frames that {third.name} has missed",
                         [round(rate), third.ring_counters()["lost_lapped"] - lapped])
         report.check(rate > 1, f"the stream has only {rate:.1f} MB/s")
+        report.check("loses too many packets" not in lab.first.log_text("/var/log/diskhbd.log"), f"with {delay_ms} ms, the stream has overloaded the relay")
     meter.check_unshaken(report)
 
 
