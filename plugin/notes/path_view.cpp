@@ -88,28 +88,31 @@ std::optional<path_view> parse_path_view(std::span<const std::byte> bytes) {
         return std::nullopt;
     }
     const unsigned own_flags = load<std::uint8_t>(bytes, flags_at);
-    path_view view{
-        (own_flags & device_vote_flag) != 0,  {},
-        (own_flags & acknowledges_flag) != 0, static_cast<port_state>(own_flags >> port_shift & 3U),
-        (own_flags & takes_over_flag) != 0,   (own_flags & newcomer_flag) != 0,
-        (own_flags & gives_up_flag) != 0,     (own_flags & other_network_flag) != 0};
+    std::vector<path_entry> entries;
     for (std::size_t at = header_bytes; at < end; at += entry_bytes) {
         const unsigned flags = load<std::uint8_t>(bytes, at + 2);
         const unsigned ring = flags >> ring_shift & 3U;
         if (ring > static_cast<unsigned>(ring_offer::no)) {
             return std::nullopt;
         }
-        const std::size_t loss_at = end + view.entries.size();
-        view.entries.push_back(
+        const std::size_t loss_at = end + entries.size();
+        entries.push_back(
             {load<std::uint16_t>(bytes, at), (flags & 1U) != 0, static_cast<ring_offer>(ring),
              static_cast<stand_back>(flags >> stand_back_shift & 3U),
              load<std::uint8_t>(bytes, at + 3),
              loss_at < bytes.size() ? load<std::uint8_t>(bytes, loss_at) : std::uint8_t{0},
              ((flags & 1U) != 0) != ((flags & reach_differs_flag) != 0)});
     }
-    view.report = rules::parse_network_report(
-        bytes.subspan(std::min(end + view.entries.size(), bytes.size())));
-    return view;
+    const auto rest = bytes.subspan(std::min(end + entries.size(), bytes.size()));
+    return path_view{.has_device_vote = (own_flags & device_vote_flag) != 0,
+                     .entries = std::move(entries),
+                     .acknowledges = (own_flags & acknowledges_flag) != 0,
+                     .port = static_cast<port_state>(own_flags >> port_shift & 3U),
+                     .takes_over = (own_flags & takes_over_flag) != 0,
+                     .is_newcomer = (own_flags & newcomer_flag) != 0,
+                     .gives_up = (own_flags & gives_up_flag) != 0,
+                     .has_lost_other_network = (own_flags & other_network_flag) != 0,
+                     .report = rules::parse_network_report(rest)};
 }
 
 }  // namespace diskhb::ringd
