@@ -179,8 +179,10 @@ def slow_third(lab, report):
         lapped = third.ring_counters()["lost_lapped"]
         done = json.loads(lab.first.run(["iperf3", "--client", FAR[0], "--time", "10", "--parallel", "4", "--json"]).stdout)
         rate = done["end"]["sum_received"]["bits_per_second"] / 8e6
-        report.measured(f"{delay_ms} ms: MB/s, and the frames that {third.name} has missed",
-                        [round(rate), third.ring_counters()["lost_lapped"] - lapped])
+        missed = third.ring_counters()["lost_lapped"] - lapped
+        report.measured(f"{delay_ms} ms: MB/s, and the frames that {third.name} has missed", [round(rate), missed])
+        # A machine that stalls can lap it once.
+        report.check(missed < 1000, f"with {delay_ms} ms, the stream has overwritten {missed} frames")
         report.check(rate > 1, f"the stream has only {rate:.1f} MB/s")
         report.check("loses too many packets" not in lab.first.log_text("/var/log/diskhbd.log"), f"with {delay_ms} ms, the stream has overloaded the relay")
     meter.check_unshaken(report)
