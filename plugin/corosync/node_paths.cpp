@@ -5,16 +5,17 @@
 
 namespace diskhb::corosync {
 
-std::vector<node_path> paths_of(const link_report& report, const std::vector<unsigned>& ring_links,
-                                const std::vector<unsigned>& chosen_rings) {
+std::vector<node_path> paths_of(const link_report& report,
+                                const std::vector<unsigned>& ring_links) {
     std::vector<node_path> paths;
     for (const auto& node : report.others) {
         node_path path;
         path.node_id = node.node_id;
         for (std::size_t link = 0; link < node.links.size(); ++link) {
             if (node.links[link].connected) {
-                path.on_network = path.on_network || std::ranges::count(ring_links, link) == 0;
-                path.on_ring = path.on_ring || std::ranges::count(chosen_rings, link) != 0;
+                const bool is_ring = std::ranges::count(ring_links, link) != 0;
+                path.on_network = path.on_network || !is_ring;
+                path.on_ring = path.on_ring || is_ring;
             }
         }
         paths.push_back(path);

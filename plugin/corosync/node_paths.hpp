@@ -14,13 +14,11 @@ namespace diskhb::corosync {
 struct node_path {
     std::uint32_t node_id = 0;
     bool on_network = false;  // a link that is not a ring is connected
-    bool on_ring = false;     // one of the rings in `chosen_rings` is connected
+    bool on_ring = false;     // one of the rings is connected
 };
 
-// `ring_links`: all links of this node that are rings; `chosen_rings`: the rings to
-// consider for on_ring.
-std::vector<node_path> paths_of(const link_report& report, const std::vector<unsigned>& ring_links,
-                                const std::vector<unsigned>& chosen_rings);
+// `ring_links`: all links of this node that are rings.
+std::vector<node_path> paths_of(const link_report& report, const std::vector<unsigned>& ring_links);
 
 // Whether this node has lost its network, as opposed to the other nodes having lost theirs: true if
 // more than half of the reachable nodes are cut off. `on_network` is the number of nodes reached

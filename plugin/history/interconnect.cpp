@@ -39,7 +39,7 @@ void interconnect::take(const corosync::link_report& report, steady_time now) {
     has_links_ = true;
     state_.local_node_id = report.local_node_id;
     state_.others.clear();
-    for (const auto& path : corosync::paths_of(report, ring_links_, ring_links_)) {
+    for (const auto& path : corosync::paths_of(report, ring_links_)) {
         state_.others.push_back({path.node_id, false, path.on_network, path.on_ring});
     }
     for (auto& [node_id, memory] : memory_) {

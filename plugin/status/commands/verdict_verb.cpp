@@ -35,38 +35,36 @@ struct verdict_command {
     bool attributes = false;
 };
 
-// The rings in the configuration file, used if diskhbd is not responding.
-std::vector<ring_facts> rings_of_file(const host_config& config, const std::string& interface) {
-    std::vector<ring_facts> rings;
-    for (const auto& each : config.with_ring().rings) {
-        rings.push_back({each.interface, each.link, false, ""});
-    }
-    if (!interface.empty() && std::ranges::count(rings, interface, &ring_facts::interface) == 0) {
-        throw setup_error(exit_usage,
-                          fmt::format("{}: no ring {} is configured", config.path, interface));
-    }
-    return rings;
-}
-
 // `silence` says why there is no answer from a diskhbd whose ring still works.
-node_facts gather(const verdict_command& command, std::optional<host_config>& config,
-                  std::string& silence) {
+cluster_picture gather(const verdict_command& command, std::optional<host_config>& config,
+                       std::string& silence) {
     const auto links = ask_corosync();
     const auto answer = ask_status_if_any<control::ring_daemon_status>(command.socket);
     if (answer.status) {
-        return facts_of(*answer.status, links, command.ring);
+        return own_picture(*answer.status, links, command.ring);
     }
     config = read_host_config(command.config);
+    const auto& rings = config->with_ring().rings;
+    if (!command.ring.empty() && std::ranges::none_of(rings, [&](const auto& each) {
+            return each.interface == command.ring;
+        })) {
+        throw setup_error(exit_usage,
+                          fmt::format("{}: no ring {} is configured", config->path, command.ring));
+    }
     // The daemon took the connection. If it is frozen, its links have gone down during the wait.
     const bool is_busy = answer.why == absence::busy;
-    auto facts = facts_without_daemon(rings_of_file(*config, command.ring),
-                                      is_busy ? ask_corosync() : links, answer.problem);
-    if (is_busy && std::ranges::any_of(facts.peers, &peer_facts::on_ring)) {
-        silence = answer.problem;
-        facts.rings.front().works = true;
-        std::ranges::for_each(facts.peers, [](auto& peer) { peer.heard = peer.on_ring; });
+    cluster_picture picture;
+    add_own_sight(picture, answer, is_busy ? ask_corosync() : links, config->links());
+    auto& seen = picture.own_view();
+    seen.rings.front().interface = rings.front().interface;
+    for (const auto& peer : seen.others) {
+        if (is_busy && peer.on_ring) {
+            silence = answer.problem;
+            seen.rings.front().works = true;
+            seen.heard.push_back(peer.node_id);
+        }
     }
-    return facts;
+    return picture;
 }
 
 // Returns nullopt if that is not known. A name server or a file server may be lost with the
@@ -111,33 +109,31 @@ bool may_be_quorate() {
 int run_verdict(const verdict_command& command) {
     std::optional<host_config> config;  // read only if it is needed
     std::string silence;
-    auto facts = gather(command, config, silence);
-    facts.in_maintenance = daemon::is_outage_planned();
-    facts.may_be_quorate = !facts.does_ring_stand_back() || may_be_quorate();
+    const auto picture = gather(command, config, silence);
+    const verdict_options options{daemon::is_outage_planned(),
+                                  !does_ring_stand_back(picture) || may_be_quorate()};
     // A drill must move no resource. People still see the truth.
     const auto drilled = command.attributes ? drilled_node() : std::nullopt;
-    auto report = judge(drilled ? without_drill(facts, *drilled) : facts);
+    auto report = judge(drilled ? without_drill(picture, *drilled) : picture, options);
     if (!silence.empty() && report.how == verdict::ok) {
         report.how = verdict::unknown;
         report.reason = "Corosync reaches other nodes over the ring, but: " + printable(silence);
     }
     report.may_be_quorate =
-        report.how == verdict::isolated && facts.may_be_quorate && may_be_quorate();
+        report.how == verdict::isolated && options.may_be_quorate && may_be_quorate();
     if (command.attributes) {
         fmt::print("{}{}{}", to_attributes(report), maintenance_attribute(report.maintenance),
                    drilled ? "drill=1\n" : "");
-        fmt::print("absent={}\n", std::ranges::count_if(facts.peers, [](const peer_facts& peer) {
-                       return !peer.on_network && peer.falters;
-                   }));
+        fmt::print("absent={}\n", count_absent(picture));
         return exit_ok;
     }
     const auto needs = what_needs_the_network(command, std::move(config));
     if (command.json) {
-        auto output = output_of(report, facts);
+        auto output = output_of(report, picture);
         output.needs_network = needs;
         print_output(output);
     } else {
-        fmt::print("{}", to_text(report, facts));
+        fmt::print("{}", to_text(report, picture));
         for (const auto& name : needs.value_or(std::vector<std::string>{"(not known)"})) {
             fmt::print("  needs the network: {}; see diskhb check\n", in_colour(colour::bad, name));
         }

@@ -2,14 +2,17 @@
 #include "plugin/status/findings/cluster_picture.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
+#include "diskhb/error.hpp"
 #include "format/program_version.hpp"
 #include "plugin/control/answers.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
-#include "plugin/status/findings/verdict.hpp"
+#include "plugin/corosync/node_paths.hpp"
 #include "plugin/text/path_text.hpp"
+#include "plugin/text/text.hpp"
 #include "plugin/traffic/relay/findings/relay_check.hpp"
 #include "plugin/volume/findings/seal_check.hpp"
 
@@ -51,16 +54,73 @@ bool is_faulty_but_up(const control::node_path_status& path, const corosync::lin
     });
 }
 
-node_facts facts_in(const ring_answer& daemon, const corosync::link_report& links,
-                    const std::vector<unsigned>& ring_links) {
-    if (daemon.status && !daemon.status->rings.empty()) {
-        return facts_of(*daemon.status, links, "");
+// Empty if the ring works.
+std::string problem_of(const control::ring_status& ring) {
+    if (ring.state == "watching_slot") {
+        return fmt::format(
+            "ring {} has just started, and makes sure that no other host uses its slot.",
+            ring.interface);
     }
-    std::vector<ring_facts> rings(ring_links.size());
-    for (std::size_t index = 0; index < rings.size(); ++index) {
-        rings[index].link = ring_links[index];
+    if (ring.state != "running") {
+        const auto state = ring.state == "volume_lost"          ? "has lost its volume"
+                           : ring.state == "waiting_for_volume" ? "waits for its volume"
+                                                                : "is " + ring.state;
+        return fmt::format("ring {} {}{}{}", ring.interface, state, ring.error.empty() ? "" : ": ",
+                           ring.error);
     }
-    return facts_without_daemon(rings, links, daemon.problem);
+    if (!ring.interface_up) {
+        return fmt::format("interface {} is down", ring.interface);
+    }
+    if (ring.io_pending_ms >= stall_ms_max) {
+        return fmt::format("volume {} has not responded for {:.1f} s", ring.volume,
+                           ring.io_pending_ms / 1000);
+    }
+    return {};
+}
+
+// knet takes seconds to notice that a ring stands back, and keeps a faulty network.
+corosync::link_report without_closed_links(corosync::link_report links,
+                                           const control::ring_daemon_status& status) {
+    for (const auto& path : node_paths(status)) {
+        const auto node =
+            std::ranges::find(links.others, path.node, &corosync::node_links::node_id);
+        for (unsigned link = 0; node != links.others.end() && link < node->links.size(); ++link) {
+            const bool is_closed =
+                std::ranges::count(status.rings, link, &control::ring_status::link) != 0
+                    ? path.ring_stands_back
+                    : std::ranges::count(path.avoided_links, link) != 0;
+            node->links[link].connected = node->links[link].connected && !is_closed;
+        }
+    }
+    return links;
+}
+
+bool is_in_state(const control::ring_daemon_status& status, std::uint32_t node_id,
+                 std::string_view state) {
+    return any_ring_shows(status, node_id,
+                          [&](const auto&, const auto& entry) { return entry.state == state; });
+}
+
+bool is_heard(const control::ring_daemon_status& status, std::uint32_t node_id) {
+    return is_in_state(status, node_id, "alive") || is_in_state(status, node_id, "late");
+}
+
+// A ring that has lost its volume leaves no doubt about a node that a working ring misses.
+bool is_unseen(const control::ring_daemon_status& status, std::uint32_t node_id) {
+    return !is_heard(status, node_id) && is_in_state(status, node_id, "unseen") &&
+           !any_ring_shows(status, node_id, [](const auto& ring, const auto& entry) {
+               return ring.state == "running" && entry.state != "unseen";
+           });
+}
+
+std::string name_in(const control::ring_daemon_status& status, std::uint32_t node_id) {
+    for (const auto& ring : status.rings) {
+        const auto entry = std::ranges::find(ring.peers, node_id, &control::ring_peer_status::node);
+        if (entry != ring.peers.end()) {
+            return entry->name;
+        }
+    }
+    return {};
 }
 
 std::string copy_fault_of(const control::ring_status& ring) {
@@ -179,7 +239,28 @@ fault_list faults_of(const cluster_picture& picture) {
 
 drill::view view_of(const ring_answer& daemon, const corosync::link_report& links,
                     const std::vector<unsigned>& ring_links) {
-    return view_of(facts_in(daemon, links, ring_links));
+    const auto status = daemon.status.value_or(control::ring_daemon_status());
+    drill::view view;
+    view.corosync = watch::corosync_state::running;
+    std::vector<unsigned> rings = status.rings.empty() ? ring_links : std::vector<unsigned>();
+    if (!rings.empty()) {  // they all have the same problem
+        view.rings.push_back(
+            {static_cast<std::uint8_t>(rings.front()), false, 0, "", daemon.problem});
+    }
+    for (const auto& ring : status.rings) {
+        const auto problem = problem_of(ring);
+        view.rings.push_back(
+            {static_cast<std::uint8_t>(ring.link), problem.empty(), 0, ring.interface, problem});
+        rings.push_back(ring.link);
+    }
+    for (const auto& path : corosync::paths_of(without_closed_links(links, status), rings)) {
+        view.others.push_back(
+            {path.node_id, path.on_network || path.on_ring, path.on_network, path.on_ring});
+        if (is_heard(status, path.node_id)) {
+            view.heard.push_back(path.node_id);
+        }
+    }
+    return view;
 }
 
 control::node_note note_of(const ring_answer& daemon, const corosync::link_report& links) {
@@ -225,9 +306,11 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
         note.knows_closing = format::pack_version(status.version) >= format::pack_version("0.6.0");
         std::ranges::copy(status.paths->failures, std::back_inserter(note.problems));
     }
-    for (const auto& peer : facts_in(daemon, links, {}).peers) {
-        if (peer.late) {
-            note.late.push_back(peer.node_id);
+    for (const auto& other : links.others) {
+        // A node is late only if it misses the read deadline on every ring on which it is heard.
+        if (is_in_state(status, other.node_id, "late") &&
+            !is_in_state(status, other.node_id, "alive")) {
+            note.late.push_back(other.node_id);
         }
     }
     std::erase(note.problems, "");
@@ -238,14 +321,16 @@ void add_own_sight(cluster_picture& picture, const ring_answer& daemon,
                    const corosync::link_report& links, const std::vector<unsigned>& ring_links) {
     const auto own = links.local_node_id;
     picture.local_node_id = own;
-    if (picture.cluster_name.empty() && daemon.status) {
-        picture.cluster_name = daemon.status->cluster_name;
+    picture.daemon = daemon.status.value_or(control::ring_daemon_status());
+    const auto& status = picture.daemon;
+    if (picture.cluster_name.empty()) {
+        picture.cluster_name = status.cluster_name;
     }
     picture.views[own] = view_of(daemon, links, ring_links);
     picture.notes[own] = note_of(daemon, links);
-    picture.unsealed = daemon.status ? unsealed_rings(*daemon.status) : std::vector<finding>();
-    picture.ring_node_id = daemon.status ? daemon.status->node : own;
-    picture.slow_volume_ms = daemon.status ? slow_volume_ms_of(*daemon.status) : 0;
+    picture.unsealed = unsealed_rings(status);
+    picture.ring_node_id = daemon.status ? status.node : own;
+    picture.slow_volume_ms = slow_volume_ms_of(status);
     picture.unloaded_rings = ring_links;
     std::erase_if(picture.unloaded_rings, [&](unsigned link) {
         return links.others.empty() || links.others.front().links.at(link).enabled;
@@ -254,13 +339,38 @@ void add_own_sight(cluster_picture& picture, const ring_answer& daemon,
     if (daemon.why == absence::maintenance && !links.is_in_maintenance(own)) {
         picture.in_maintenance.push_back(own);
     }
-    picture.names.try_emplace(own, daemon.status ? daemon.status->name : "");
-    for (const auto& peer : facts_in(daemon, links, ring_links).peers) {
-        picture.names.try_emplace(peer.node_id, peer.name);
-        if (peer.unseen) {
-            picture.unseen.push_back(peer.node_id);
+    picture.names.try_emplace(own, status.name);
+    for (const auto& other : links.others) {
+        picture.names.try_emplace(other.node_id, name_in(status, other.node_id));
+        if (is_unseen(status, other.node_id)) {
+            picture.unseen.push_back(other.node_id);
         }
     }
+}
+
+cluster_picture own_picture(control::ring_daemon_status status, corosync::link_report links,
+                            const std::string& interface) {
+    const auto is_left_out = [&](const control::ring_status& ring) {
+        return !interface.empty() && ring.interface != interface;
+    };
+    std::vector<std::string> names;
+    for (const auto& ring : status.rings) {
+        names.push_back(ring.interface);
+        // Its link must not count as a network.
+        for (auto& other : links.others) {
+            if (is_left_out(ring) && ring.link < other.links.size()) {
+                other.links[ring.link].connected = false;
+            }
+        }
+    }
+    std::erase_if(status.rings, is_left_out);
+    if (status.rings.empty()) {
+        throw setup_error(exit_usage, fmt::format("diskhbd has no ring {}; the rings are: {}",
+                                                  printable(interface), fmt::join(names, ", ")));
+    }
+    cluster_picture picture;
+    add_own_sight(picture, {std::move(status), ""}, links, {});
+    return picture;
 }
 
 std::string ring_need(const cluster_picture& picture, bool must_know_all) {

@@ -3,6 +3,8 @@
 // functions; thread-safe.
 #pragma once
 
+#include <algorithm>
+
 #include "control/ring_status.hpp"
 #include "plugin/control/answers.hpp"
 #include "plugin/control/episode.hpp"
@@ -16,6 +18,9 @@
 
 namespace diskhb::cli {
 
+// A volume that has not responded for this long counts as lost.
+inline constexpr double stall_ms_max = 2000;
+
 struct cluster_picture {
     std::string cluster_name;
     std::uint32_t local_node_id = 0;
@@ -25,6 +30,7 @@ struct cluster_picture {
     std::map<std::uint32_t, control::node_note> notes;
     std::map<std::uint32_t, drill::dlm_protocols> dlm;
     std::optional<vote_count> votes;
+    control::ring_daemon_status daemon;  // of this node; without rings if it has not answered
     std::optional<control::quorum_daemon_status> quorum;  // of this node
     std::optional<finding> silence;  // why Corosync has not answered, or diskhbd was not asked
     std::vector<std::uint32_t> in_maintenance;
@@ -42,6 +48,10 @@ struct cluster_picture {
 
     std::string name(std::uint32_t node_id) const { return watch::name_of_node(node_id, names); }
     answer disk_vote(std::uint32_t node_id) const;
+
+    // These need add_own_sight().
+    const drill::view& own_view() const { return views.at(local_node_id); }
+    drill::view& own_view() { return views.at(local_node_id); }
 };
 
 fault_list faults_of(const cluster_picture& picture);
@@ -56,6 +66,20 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
 // Adds what this node knows by itself.
 void add_own_sight(cluster_picture& picture, const ring_answer& daemon,
                    const corosync::link_report& links, const std::vector<unsigned>& ring_links);
+
+// What this node would know if it had only the ring with that interface; empty: all its rings.
+// Throws setup_error(exit_usage) if there is no such ring.
+cluster_picture own_picture(control::ring_daemon_status status, corosync::link_report links,
+                            const std::string& interface);
+
+// Whether `test(ring, entry)` holds for what any ring reads of a node.
+bool any_ring_shows(const control::ring_daemon_status& status, std::uint32_t node_id,
+                    const auto& test) {
+    return std::ranges::any_of(status.rings, [&](const control::ring_status& ring) {
+        const auto entry = std::ranges::find(ring.peers, node_id, &control::ring_peer_status::node);
+        return entry != ring.peers.end() && test(ring, *entry);
+    });
+}
 
 // What needs the ring now, with the remedy; empty if nothing does. With `must_know_all`, so does a
 // pair of nodes that is not known to reach each other over the network.

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "plugin/status/findings/verdict.hpp"
+#include "plugin/status/findings/cluster_picture.hpp"
 
 namespace diskhb::health {
 namespace {

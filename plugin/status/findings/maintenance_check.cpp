@@ -6,14 +6,13 @@
 #include <algorithm>
 
 #include "plugin/corosync/node_paths.hpp"
-#include "plugin/status/findings/verdict.hpp"
 
 namespace diskhb::cli {
 
 namespace {
 
 std::vector<corosync::node_path> paths_in(const maintenance_facts& facts) {
-    return corosync::paths_of(facts.links, facts.ring_links, facts.ring_links);
+    return corosync::paths_of(facts.links, facts.ring_links);
 }
 
 // Counts only members on the network: a dead node remains a member for some seconds.
@@ -42,16 +41,17 @@ std::string network_refusal(const maintenance_facts& facts) {
     return {};
 }
 
-std::string missing_ring(const node_facts& node) {
+std::string missing_ring(const cluster_picture& node) {
     const auto faults = faults_of(node);
     if (const auto broken = faults.select({fault_kind::broken_ring}); !broken.empty()) {
         return broken.front().problem;
     }
-    for (const auto& peer : node.peers) {
-        if (faults.lacks_spare(node.node_id, peer.node_id) &&
-            (peer.heard || !peer.in_maintenance)) {
-            return fmt::format("ring {} does not reach node {}", node.rings.front().interface,
-                               peer.node_id);
+    for (const auto& peer : node.own_view().others) {
+        if (faults.lacks_spare(node.local_node_id, peer.node_id) &&
+            (!faults.has(fault_kind::unheard, node.local_node_id, peer.node_id) ||
+             std::ranges::count(node.in_maintenance, peer.node_id) == 0)) {
+            return fmt::format("ring {} does not reach node {}",
+                               node.own_view().rings.front().interface, peer.node_id);
         }
     }
     return {};
@@ -97,7 +97,7 @@ std::string missing_protection(const maintenance_facts& facts) {
     }
     if (facts.ring) {
         for (const auto& ring : facts.ring->rings) {
-            auto what = missing_ring(facts_of(*facts.ring, facts.links, ring.interface));
+            auto what = missing_ring(own_picture(*facts.ring, facts.links, ring.interface));
             if (!what.empty()) {
                 return what;
             }

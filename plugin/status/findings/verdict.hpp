@@ -8,15 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "control/ring_status.hpp"
 #include "plugin/control/command_output.hpp"
-#include "plugin/corosync/link_states.hpp"
-#include "plugin/status/findings/faults.hpp"
+#include "plugin/status/findings/cluster_picture.hpp"
 
 namespace diskhb::cli {
-
-// A volume that has not responded for this long counts as lost.
-inline constexpr double stall_ms_max = 2000;
 
 enum class verdict {
     ok,
@@ -28,58 +23,20 @@ enum class verdict {
 };
 const char* name_of(verdict value) noexcept;
 
-// One ring of this node.
-struct ring_facts {
-    std::string interface;
-    unsigned link = 0;
-    bool works = false;   // the ring is running, with its interface up and its volume responding
-    std::string problem;  // why the ring is not working; one line
-    double write_us = 0;  // median write latency
-    double read_us = 0;
-    bool is_starting = false;  // it checks its slot, as it does for a moment after each start
-};
+// Whether the caller must find out if this node is quorate.
+bool does_ring_stand_back(const cluster_picture& picture);
 
-// Another node in the nodelist.
-struct peer_facts {
-    std::uint32_t node_id = 0;
-    std::string name;         // empty if unknown
-    bool on_network = false;  // a link that is not a ring is connected, and is not avoided
-    bool on_ring = false;     // the link of a selected ring is connected, and may be used
-    bool heard = false;       // this node reads that node's beats from a ring's volume
-    bool unseen = false;      // our volume does not respond, so the node's state is unknown
-    bool late = false;        // reads our writes later than read_deadline_ms on every ring
-    bool in_maintenance = false;
-    control::node_path_status path;  // as diskhbd reports it; the defaults if it does not
-    bool falters = true;      // no beat in the last second, although it may still count as heard
-    bool reads_late = false;  // `late` is no mere sign that it has just died
-};
-
-struct node_facts {
-    std::uint32_t node_id = 0;
-    std::vector<ring_facts> rings;
-    std::vector<peer_facts> peers;
-    bool in_maintenance = false;
-    bool may_be_quorate = true;  // the caller need only find out if the ring stands back
-
-    bool does_ring_stand_back() const noexcept;
-};
-
-// Combines diskhbd's reply to "status" with the states of Corosync's links. `interface` selects one
-// ring; empty: all. Throws setup_error(exit_usage) if there is no such ring.
-node_facts facts_of(const control::ring_daemon_status& status, const corosync::link_report& links,
-                    const std::string& interface);
-// Returns the facts that are known when diskhbd is not responding; `problem` is the reason.
-// `rings`: interface and link of the rings in diskhb.toml.
-node_facts facts_without_daemon(std::vector<ring_facts> rings, const corosync::link_report& links,
-                                const std::string& problem);
-
-// The facts as they would be without a drill that has cut the network of `drilled_id` (0: of every
+// The picture as it would be without a drill that has cut the network of `drilled_id` (0: of every
 // node). All that the drill does not explain remains.
-node_facts without_drill(node_facts facts, std::uint32_t drilled_id);
+cluster_picture without_drill(cluster_picture picture, std::uint32_t drilled_id);
 
-drill::view view_of(const node_facts& facts);
-// Those that this node can see by itself.
-fault_list faults_of(const node_facts& facts);
+// The other nodes that are off the network, and have had no beat in the last second.
+std::size_t count_absent(const cluster_picture& picture);
+
+struct verdict_options {
+    bool in_maintenance = false;
+    bool may_be_quorate = true;
+};
 
 struct node_report {
     verdict how = verdict::ok;
@@ -101,12 +58,13 @@ struct node_report {
     }
     const char* health() const noexcept;  // "green", "yellow" or "red", for Pacemaker
 };
-node_report judge(const node_facts& facts);
+// Takes only what this node sees by itself.
+node_report judge(const cluster_picture& picture, const verdict_options& options = {});
 
-control::verdict_output output_of(const node_report& report, const node_facts& facts);
+control::verdict_output output_of(const node_report& report, const cluster_picture& picture);
 // NAME=VALUE lines for the resource agent: verdict=ok, storage=1 ... degraded=0, reason=...
 std::string to_attributes(const node_report& report);
-std::string to_text(const node_report& report, const node_facts& facts);
+std::string to_text(const node_report& report, const cluster_picture& picture);
 
 // Rounds up to 1, 2 or 5 times a power of ten, so that the value rarely changes. 0 stays 0.
 std::uint64_t rounded_up(double value) noexcept;

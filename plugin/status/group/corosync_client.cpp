@@ -201,7 +201,7 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
         auto report = corosync::read_link_states(links_, node_ids_, [this] { on_sign_of_life(); });
         if (report) {
             // Ask only if it matters, so that the report of a lost network does not wait.
-            const auto paths = corosync::paths_of(*report, how_.ring_links, how_.ring_links);
+            const auto paths = corosync::paths_of(*report, how_.ring_links);
             if (!std::ranges::all_of(paths, &corosync::node_path::on_ring)) {
                 report->in_maintenance = maintenance_.nodes();
             }

@@ -38,9 +38,7 @@ class maintenance_test : public testing::Test {
     }
     std::string refusal() const { return maintenance_refusal(facts_); }
     node_report judged(bool in_maintenance = false) const {
-        auto node = facts_of(*facts_.ring, facts_.links, "");
-        node.in_maintenance = in_maintenance;
-        return judge(node);
+        return judge(own_picture(*facts_.ring, facts_.links, ""), {in_maintenance});
     }
 
     maintenance_facts facts_;

@@ -72,7 +72,7 @@ struct view {
         }
         return report;
     }
-    node_report judged() const { return judge(facts_of(status(), links(), "")); }
+    node_report judged() const { return judge(own_picture(status(), links(), "")); }
 };
 
 constexpr peer_view well{true, true};
@@ -103,7 +103,7 @@ TEST(verdict, is_network_lost_on_the_node_that_lost_it_and_ok_on_the_others) {
 TEST(verdict, overlooks_only_what_a_drill_explains) {
     const auto drilled = [](const view& seen, std::uint32_t node_id) {
         return to_attributes(
-            judge(without_drill(facts_of(seen.status(), seen.links(), ""), node_id)));
+            judge(without_drill(own_picture(seen.status(), seen.links(), ""), node_id)));
     };
     const auto healthy = to_attributes(view{.peers = {well, well}}.judged());
     EXPECT_EQ(drilled({.peers = {cut, cut}}, 0), healthy);
@@ -175,7 +175,7 @@ TEST(verdict, blames_no_other_node_for_its_own_volume) {
     for (auto& peer : status.rings[0].peers) {
         peer.state = "unseen";
     }
-    const auto report = judge(facts_of(status, waiting.links(), ""));
+    const auto report = judge(own_picture(status, waiting.links(), ""));
     EXPECT_EQ(
         report.reason,
         "the volume is not responding on this node, so it is unknown whether n2, n3 can be heard");
@@ -193,9 +193,9 @@ TEST(verdict, knows_by_a_working_ring_that_a_node_is_not_heard) {
     for (auto& peer : lost.peers) {
         peer.state = "unseen";
     }
-    const auto peers = facts_of(status, seen.links(), "").peers;
-    EXPECT_EQ(std::ranges::count(peers, true, &peer_facts::unseen), 0);
-    EXPECT_EQ(std::ranges::count(peers, true, &peer_facts::heard), 1);
+    const auto picture = own_picture(status, seen.links(), "");
+    EXPECT_EQ(picture.unseen.size(), 0U);
+    EXPECT_EQ(picture.own_view().heard.size(), 1U);
 }
 
 control::node_path_status given_up(std::uint32_t node_id) {
@@ -209,13 +209,11 @@ node_report judged_with(const view& seen, const std::vector<control::node_path_s
                         bool is_quorate) {
     auto status = seen.status();
     status.paths = {true, paths, {}};
-    auto facts = facts_of(status, seen.links(), "");
-    facts.may_be_quorate = is_quorate;
-    return judge(facts);
+    return judge(own_picture(status, seen.links(), ""), {.may_be_quorate = is_quorate});
 }
 
 // `lost`: what diskhbd has proven of nodes 2, 3 and so on.
-node_facts facts_with(const view& seen, const std::vector<control::loss_status>& lost) {
+cluster_picture facts_with(const view& seen, const std::vector<control::loss_status>& lost) {
     auto status = seen.status();
     status.paths.emplace();
     for (const auto& each : lost) {
@@ -223,15 +221,15 @@ node_facts facts_with(const view& seen, const std::vector<control::loss_status>&
         path.node = static_cast<std::uint32_t>(status.paths->nodes.size() + 1);
         path.lost = each;
     }
-    return facts_of(status, seen.links(), "");
+    return own_picture(status, seen.links(), "");
 }
 
 TEST(verdict, is_healthy_whatever_is_left_of_a_node_that_stops_dies_or_starts) {
     for (unsigned left = 0; left < 8; ++left) {
         auto facts = facts_with({.peers = {well}}, {{}});
-        facts.peers[0].on_network = (left & 1U) != 0;
-        facts.peers[0].on_ring = (left & 2U) != 0;
-        facts.peers[0].heard = (left & 4U) != 0;
+        facts.own_view().others[0].on_network = (left & 1U) != 0;
+        facts.own_view().others[0].on_ring = (left & 2U) != 0;
+        facts.own_view().heard.resize(left / 4);
         const auto report = judge(facts);
         EXPECT_EQ(report.how, verdict::ok) << left;
         EXPECT_FALSE(report.is_degraded()) << left;
@@ -254,12 +252,12 @@ TEST(verdict, reports_a_proven_loss_also_beside_a_stopped_node) {
 TEST(verdict, takes_no_node_that_has_just_died_for_a_late_one) {
     const view seen{.peers = {late}};
     auto status = seen.status();
-    status.paths.emplace().nodes = {facts_with(seen, {{}}).peers[0].path};
+    status.paths = facts_with(seen, {{}}).daemon.paths;
     status.rings[0].read_deadline_ms = 500;
     const auto late_with = [&](double heard_ago_ms, double lag_ms) {
         status.rings[0].peers[0].heard_ago_ms = heard_ago_ms;
         status.rings[0].peers[0].lag_us_recent_most = 1000 * lag_ms;
-        return judge(facts_of(status, seen.links(), "")).peers_late;
+        return judge(own_picture(status, seen.links(), "")).peers_late;
     };
     EXPECT_EQ(late_with(600, 100), 0U);
     EXPECT_EQ(late_with(100, 100), 1U);
@@ -296,7 +294,7 @@ TEST(verdict, is_not_ok_while_the_volume_of_a_node_that_is_being_given_up_stalls
     auto status = seen.status();
     status.rings[0].peers[0].state = "unseen";
     status.paths = {false, {given_up(2)}, {}};
-    EXPECT_EQ(judge(facts_of(status, seen.links(), "")).how, verdict::network_lost);
+    EXPECT_EQ(judge(own_picture(status, seen.links(), "")).how, verdict::network_lost);
 }
 
 TEST(verdict, is_ok_on_the_side_that_goes_on_without_a_node) {
@@ -334,7 +332,7 @@ TEST(verdict, has_the_network_while_another_link_than_the_avoided_one_is_up) {
     status.paths = {true, {avoided(2)}, {}};
     auto links = seen.links();
     links.others[0].links[2] = enabled_link(true);
-    const auto facts = facts_of(status, links, "");
+    const auto facts = own_picture(status, links, "");
     const auto output = output_of(judge(facts), facts);
     EXPECT_EQ(output.verdict, "ok");
     EXPECT_EQ(output.reason, "the ring makes up for link 0 to n2: it loses 9 %");
@@ -362,19 +360,18 @@ TEST(verdict, treats_a_node_as_late_if_it_is_late_on_all_rings) {
         second.interface = "dhb1";
         second.link = 2;
         status.rings.push_back(second);
-        EXPECT_EQ(judge(facts_of(status, view{.peers = {well}}.links(), "")).peers_late, 0U);
-        EXPECT_EQ(judge(facts_of(status, view{.peers = {well}}.links(), is_first ? "dhb0" : "dhb1"))
-                      .peers_late,
-                  1U);
+        EXPECT_EQ(judge(own_picture(status, view{.peers = {well}}.links(), "")).peers_late, 0U);
+        EXPECT_EQ(
+            judge(own_picture(status, view{.peers = {well}}.links(), is_first ? "dhb0" : "dhb1"))
+                .peers_late,
+            1U);
     }
 }
 
 TEST(verdict, judges_only_the_network_without_the_daemon) {
     const view present{.peers = {well}};
-    ring_facts ring;
-    ring.interface = "dhb0";
-    ring.link = 1;
-    const auto facts = facts_without_daemon({ring}, present.links(), "diskhbd is not responding");
+    cluster_picture facts;
+    add_own_sight(facts, {std::nullopt, "diskhbd is not responding"}, present.links(), {1});
     const auto report = judge(facts);
     EXPECT_EQ(report.how, verdict::storage_lost);
     EXPECT_EQ(report.reason, "this node has no spare link: diskhbd is not responding");
@@ -388,14 +385,14 @@ TEST(verdict, does_not_mistake_another_ring_for_the_network) {
     status.rings.push_back(second);
     auto links = view{.peers = {cut}}.links();
     links.others[0].links[2] = enabled_link(true);
-    EXPECT_EQ(judge(facts_of(status, links, "dhb0")).how, verdict::network_lost);
-    EXPECT_EQ(judge(facts_of(status, links, "")).how, verdict::network_lost);
+    EXPECT_EQ(judge(own_picture(status, links, "dhb0")).how, verdict::network_lost);
+    EXPECT_EQ(judge(own_picture(status, links, "")).how, verdict::network_lost);
 }
 
 TEST(verdict, refuses_an_unknown_ring) {
     const view present{.peers = {well}};
     try {
-        (void)facts_of(present.status(), present.links(), "dhb9");
+        (void)own_picture(present.status(), present.links(), "dhb9");
         FAIL();
     } catch (const setup_error& error) {
         EXPECT_EQ(error.exit_code(), exit_usage);
@@ -556,7 +553,7 @@ TEST(one_judgement, status_check_nagios_and_verdict_agree_on_generated_facts) {
         const auto now = judge_cluster(picture_of(input));
         const auto check = judged_whole(input);
         const auto level = check.state.level;
-        const auto report = judge(facts_of(*input.status, *input.links, ""));
+        const auto report = judge(own_picture(*input.status, *input.links, ""));
         // A node that is down is no fault of this one.
         ASSERT_EQ(now.level == protection::full, !report.is_degraded() && !is_one_down)
             << now.reason;
