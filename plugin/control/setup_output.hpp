@@ -60,12 +60,15 @@ struct node_note {
     std::string copy_fault{};          // why its writes do not reach the other site in time
     std::vector<std::string> relay{};  // who relays for whom, or why the relay stays off
     std::vector<lost_link> lost_links{};
-    bool knows_closing = false;   // its diskhbd accepts services = "close"
-    bool is_ring_closed = false;  // that is why it stands back
+    bool knows_closing = false;                // its diskhbd accepts services = "close"
+    bool is_ring_closed = false;               // that is why it stands back
+    std::vector<std::string> relay_actions{};  // those in `relay` that its record has too
+    std::vector<unsigned> withheld_rings{};    // links of rings that diskhbd itself holds back
 };
 BOOST_DESCRIBE_STRUCT(node_note, (),
                       (ring_use, choice, ring_stands_back, problems, check, late, knows_services,
-                       faulty, copy_fault, relay, lost_links, knows_closing, is_ring_closed))
+                       faulty, copy_fault, relay, lost_links, knows_closing, is_ring_closed,
+                       relay_actions, withheld_rings))
 
 struct setup_output : command_output {
     std::string state;       // "planned", "running", "waiting", "done", "failed"

@@ -101,19 +101,19 @@ bool is_in_state(const control::ring_daemon_status& status, std::uint32_t node_i
                           [&](const auto&, const auto& entry) { return entry.state == state; });
 }
 
-bool is_heard(const control::ring_daemon_status& status, std::uint32_t node_id) {
+bool is_heard_on_rings(const control::ring_daemon_status& status, std::uint32_t node_id) {
     return is_in_state(status, node_id, "alive") || is_in_state(status, node_id, "late");
 }
 
 // A ring that has lost its volume leaves no doubt about a node that a working ring misses.
 bool is_unseen(const control::ring_daemon_status& status, std::uint32_t node_id) {
-    return !is_heard(status, node_id) && is_in_state(status, node_id, "unseen") &&
+    return !is_heard_on_rings(status, node_id) && is_in_state(status, node_id, "unseen") &&
            !any_ring_shows(status, node_id, [](const auto& ring, const auto& entry) {
                return ring.state == "running" && entry.state != "unseen";
            });
 }
 
-std::string name_in(const control::ring_daemon_status& status, std::uint32_t node_id) {
+std::string name_on_rings(const control::ring_daemon_status& status, std::uint32_t node_id) {
     for (const auto& ring : status.rings) {
         const auto entry = std::ranges::find(ring.peers, node_id, &control::ring_peer_status::node);
         if (entry != ring.peers.end()) {
@@ -256,7 +256,7 @@ drill::view view_of(const ring_answer& daemon, const corosync::link_report& link
     for (const auto& path : corosync::paths_of(without_closed_links(links, status), rings)) {
         view.others.push_back(
             {path.node_id, path.on_network || path.on_ring, path.on_network, path.on_ring});
-        if (is_heard(status, path.node_id)) {
+        if (is_heard_on_rings(status, path.node_id)) {
             view.heard.push_back(path.node_id);
         }
     }
@@ -289,6 +289,9 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
         // The error of a ring that runs is about a receive volume, or a peer's slot.
         note.problems.push_back(ring.state == "running" ? ring.error : "");
         note.problems.push_back(ring.interface_error.value_or(""));
+        if (ring.state == "refused" || ring.state == "watching_slot") {
+            note.withheld_rings.push_back(ring.link);
+        }
         if (note.copy_fault.empty()) {
             note.copy_fault = copy_fault_of(ring);
         }
@@ -299,7 +302,7 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
                             ring.interface));
         }
     }
-    note.relay = relay_findings(status);
+    note_relay(status, note);
     note.lost_links = lost_links_of(status, links);
     if (status.paths) {
         note.knows_services = status.paths->services.has_value();
@@ -341,7 +344,7 @@ void add_own_sight(cluster_picture& picture, const ring_answer& daemon,
     }
     picture.names.try_emplace(own, status.name);
     for (const auto& other : links.others) {
-        picture.names.try_emplace(other.node_id, name_in(status, other.node_id));
+        picture.names.try_emplace(other.node_id, name_on_rings(status, other.node_id));
         if (is_unseen(status, other.node_id)) {
             picture.unseen.push_back(other.node_id);
         }

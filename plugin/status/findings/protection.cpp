@@ -67,9 +67,8 @@ class cluster_judge {
         judge_choices(false);  // a lost network is worse than a faulty one
         for (const auto& [node_id, note] : picture_.notes) {
             for (const auto& text : note.relay) {
-                // The relay's own problems begin with the name of their node.
                 add(protection::degraded, {advice, text, "", "network"},
-                    is_network_told() && !text.starts_with(picture_.name(node_id) + ": "));
+                    is_network_told() && std::ranges::count(note.relay_actions, text) != 0);
             }
             if (!note.ring_use.empty() && !has_concern()) {
                 add_of_network(protection::degraded,
@@ -357,6 +356,19 @@ class cluster_judge {
                                    [](const auto& each) { return each.second.ring_stands_back; });
     }
 
+    finding ring_finding(std::uint32_t node_id, const drill::ring_view& ring) const {
+        const auto text = of(node_id, ring.problem);
+        if (ring.interface.empty()) {  // diskhbd does not answer
+            return {error, text, "diskhb setup --apply starts it", "ring"};
+        }
+        // The storage then works, and diskhbd's reason, as about the key, has its own remedy.
+        if (std::ranges::count(note_from(node_id).withheld_rings, ring.link) != 0) {
+            return {error, text, "", "storage"};
+        }
+        return {error, text.substr(0, text.find_last_not_of('.') + 1), "check its storage",
+                "storage"};
+    }
+
     void judge_daemon(std::uint32_t node_id, const drill::view& seen) {
         if (seen.rings.empty() && wants_ring_) {
             add(protection::none, {error, of(node_id, "diskhb.toml has no [[ring]]"),
@@ -364,14 +376,8 @@ class cluster_judge {
         }
         for (const auto& ring : seen.rings) {
             if (!ring.works && !is_in_maintenance(node_id)) {
-                // Without an interface, the problem is that diskhbd does not answer. A whole
-                // sentence, as about the key, has its own remedy.
                 add(is_blind(node_id) ? protection::none : protection::degraded,
-                    {error, of(node_id, ring.problem),
-                     ring.interface.empty()        ? "diskhb setup --apply starts it"
-                     : ring.problem.ends_with('.') ? ""
-                                                   : "check its storage",
-                     ring.interface.empty() ? "ring" : "storage"});
+                    ring_finding(node_id, ring));
                 if (picture_.story.is_of_volume && !ring.interface.empty()) {
                     led_level_ = std::min(led_level_, concerns_.back().level());
                 }

@@ -217,6 +217,7 @@ TEST_F(protection_test, lets_the_story_replace_what_it_tells) {
     cut(2, &watch::node_view::on_network);
     picture_.evidence = "n2 has no carrier";
     picture_.notes[2].relay = {"n1 relays for n2", "n2: the relay stays off on eth1"};
+    picture_.notes[2].relay_actions = {"n1 relays for n2"};
     picture_.story = {"the story", true, {1, 2}};
     EXPECT_EQ(first_line(), "degraded: the story\n");
     EXPECT_THAT(text(), testing::EndsWith("yes\nalso: n2: the relay stays off on eth1\n"));

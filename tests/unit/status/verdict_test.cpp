@@ -570,6 +570,18 @@ TEST(one_judgement, status_check_nagios_and_verdict_agree_on_generated_facts) {
     EXPECT_EQ(seen.size(), named_levels.size());
 }
 
+TEST(one_judgement, blames_the_storage_by_the_state_of_the_ring_not_by_its_words) {
+    const auto reason_with = [](const char* state, const char* error) {
+        auto input = good_setup();
+        input.status->rings[0].state = state;
+        input.status->rings[0].error = error;
+        return judge_cluster(picture_of(input)).reason;
+    };
+    EXPECT_TRUE(reason_with("refused", "Copy the key.").ends_with("is refused: Copy the key."));
+    EXPECT_TRUE(reason_with("refused", "copy the key").ends_with("is refused: copy the key"));
+    EXPECT_TRUE(reason_with("volume_lost", "Gone.").ends_with(": Gone; check its storage"));
+}
+
 TEST(one_judgement, a_volume_behind_the_network_protects_nothing) {
     auto input = good_setup();
     input.users.volumes = {{"/dev/x", {{"iSCSI", "192.0.2.9", answer::yes}}}};

@@ -48,9 +48,9 @@ std::string relay_use(const control::ring_daemon_status& status) {
     return relay_text(status.relay->ports.front()) + "; repair that NIC";
 }
 
-std::vector<std::string> relay_findings(const control::ring_daemon_status& status) {
+void note_relay(const control::ring_daemon_status& status, control::node_note& note) {
     const auto relay = status.relay.value_or(control::relay_status());
-    std::vector<std::string> found;
+    auto& found = note.relay_actions;
     for (const auto& port : relay.ports) {
         if (!port.addresses.empty()) {
             found.push_back(fmt::format("{}, which has lost the NIC of {}; repair it",
@@ -61,10 +61,10 @@ std::vector<std::string> relay_findings(const control::ring_daemon_status& statu
                                         port.shortfall));
         }
     }
+    note.relay = found;
     for (const auto& problem : relay.problems) {
-        found.push_back(status.name + ": " + problem);
+        note.relay.push_back(status.name + ": " + problem);
     }
-    return found;
 }
 
 }  // namespace diskhb::cli

@@ -7,6 +7,7 @@
 
 #include "control/ring_status.hpp"
 #include "plugin/control/finding.hpp"
+#include "plugin/control/setup_output.hpp"
 
 namespace diskhb::cli {
 
@@ -33,7 +34,6 @@ std::string relay_coverage(const std::vector<relay_interface>& interfaces);
 std::string relay_text(const control::relayed_port_status& port);
 // Why the relay needs the ring now, with the remedy; empty if it does not.
 std::string relay_use(const control::ring_daemon_status& status);
-// For control::node_note::relay.
-std::vector<std::string> relay_findings(const control::ring_daemon_status& status);
+void note_relay(const control::ring_daemon_status& status, control::node_note& note);
 
 }  // namespace diskhb::cli
