@@ -140,9 +140,20 @@ class story_writer {
                        : is_ours(action)
                            ? fmt::format("diskhb had {} fenced{}", who(action), times_text(action))
                            : fmt::format("{} was fenced{}", who(action), times_text(action));
-            default:
-                return {};
+            case kind::unknown:
+            case kind::nic_failed:
+            case kind::network_split:
+            case kind::network_faulty:
+            case kind::volume_lost:
+            case kind::daemon_silent:
+            case kind::links_down:
+            case kind::quorum_lost:
+            case kind::on_ring:
+            case kind::duplicates:
+            case kind::peers_on_ring:
+                break;
         }
+        return {};
     }
 
     std::string carrier_text() const {
@@ -346,9 +357,15 @@ class story_writer {
                 return deed_text(what) + because + ", so that Pacemaker moves its services";
             case kind::fencing:
                 return fencing_text(what) + forestalled_text(what);
-            default:
-                return fault_step(what);
+            case kind::unknown:
+            case kind::nic_failed:
+            case kind::network_split:
+            case kind::network_faulty:
+            case kind::volume_lost:
+            case kind::daemon_silent:
+                break;
         }
+        return fault_step(what);
     }
 
     std::string result_text(const topic& fencing) const {

@@ -268,9 +268,23 @@ class present_writer {
                                    because_text(action, tense::present));
             case kind::standby:
                 return standby_text(action);
-            default:
-                return {};
+            case kind::unknown:
+            case kind::nic_failed:
+            case kind::network_split:
+            case kind::network_faulty:
+            case kind::volume_lost:
+            case kind::daemon_silent:
+            case kind::node_lost:
+            case kind::links_down:
+            case kind::quorum_lost:
+            case kind::node_left:
+            case kind::on_ring:
+            case kind::duplicates:
+            case kind::peers_on_ring:
+            case kind::fencing:
+                break;
         }
+        return {};
     }
 
     std::string fencing_text(const fact& fencing) const {
