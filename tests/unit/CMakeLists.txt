@@ -86,7 +86,7 @@ set(threaded
     control/copy_now_test.cpp
     copy/copy_job_test.cpp
     corosync/corosync_library_test.cpp
-    host/child_process_test.cpp host/service_account_test.cpp daemon/startup_wait_test.cpp
+    host/child_process_test.cpp host/service_account_test.cpp daemon/control_call_test.cpp daemon/startup_wait_test.cpp
     device/block_device_test.cpp device/io_error_test.cpp device/volume_test.cpp
     ${threaded_engine}
     log/beat_log_test.cpp
