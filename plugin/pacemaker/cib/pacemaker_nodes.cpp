@@ -12,6 +12,9 @@ constexpr const char* history_path =
     "lrm/*/lrm_resource[not(@class='stonith' or @provider='diskhb')]"
     "/lrm_rsc_op[not(contains(@id,'_last_failure_'))]";
 
+// Pacemaker 2.1.5 writes a word; later releases write since when, or 0.
+constexpr const char* member_test = "@in_ccm='true' or @in_ccm>0";
+
 constexpr const char* true_standby =
     "nvpair[@name='standby'][contains(' true on yes y 1 ',"
     "concat(' ',translate(@value,'TRUEONYS','trueonys'),' '))]";
@@ -32,22 +35,6 @@ std::set<std::uint32_t> nodes_with(const xml_node& cib, const std::string& predi
     return found;
 }
 
-// Pacemaker 3.0.2 prefers a new name, which earlier versions ignore. The first set has priority.
-std::string fencing_property(const xml_node& state, const xml_node& cib, const char* name) {
-    const bool has_new_names = state.has("summary/cluster_options/@fencing-enabled");
-    for (const char* prefix : {has_new_names ? "fencing" : "stonith", "stonith"}) {
-        for (const char* set : {"[@id='cib-bootstrap-options']", ""}) {
-            const auto values = cib.values(
-                fmt::format("/cib/configuration/crm_config/*{}/nvpair[@name='{}-{}']/@value", set,
-                            prefix, name));
-            if (!values.empty()) {
-                return values.front();
-            }
-        }
-    }
-    return {};
-}
-
 void add_fencing(const xml_node& state, const xml_node& cib, pacemaker_nodes& found) {
     found.cluster.can_fence =
         state.has("summary/cluster_options[@stonith-enabled='true' or @fencing-enabled='true']");
@@ -56,8 +43,9 @@ void add_fencing(const xml_node& state, const xml_node& cib, pacemaker_nodes& fo
                                        "name()='fencing-timeout-ms']")) {
         found.fence_timeout = std::chrono::seconds(std::max(1U, count_in(ms) / 1000));
     }
-    found.fences_off = fencing_property(state, cib, "action").ends_with("off");
-    const auto attempts = fencing_property(state, cib, "max-attempts");
+    const bool has_new_names = state.has("summary/cluster_options/@fencing-enabled");
+    found.fences_off = fencing_property(cib, "action", has_new_names).second.ends_with("off");
+    const auto attempts = fencing_property(cib, "max-attempts", has_new_names).second;
     if (const auto most = attempts.ends_with("INFINITY") ? ~0U : count_in(attempts); most != 0) {
         found.cluster.fence_attempts = most;
     }
@@ -173,6 +161,51 @@ std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const x
     return found;
 }
 
+// The tools' set has priority.
+std::pair<std::string, std::string> fencing_property(const xml_node& cib, const std::string& name,
+                                                     bool has_new_names) {
+    for (const auto& whole :
+         {(has_new_names ? "fencing-" : "stonith-") + name, "stonith-" + name}) {
+        for (const char* set : {"@id='cib-bootstrap-options'", "not(rule)"}) {
+            const auto values =
+                cib.values(fmt::format("//crm_config/*[{}]/nvpair[@name='{}']/@value", set, whole));
+            if (!values.empty()) {
+                return {whole, values.front()};
+            }
+        }
+    }
+    return {};
+}
+
+control::cib_status cib_status_in(const xml_node& cib) {
+    control::cib_status found;
+    found.connected = true;
+    found.version = cib["admin_epoch"] + "." + cib["epoch"] + "." + cib["num_updates"];
+    found.quorate = cib["have-quorum"] == "1";
+    // These determine how Pacemaker reacts to a loss of nodes.
+    const std::set<std::string> wanted{"stonith-enabled",      "fencing-enabled",
+                                       "no-quorum-policy",     "maintenance-mode",
+                                       "node-health-strategy", "have-watchdog"};
+    for (const auto& pair : cib.all("configuration/crm_config/cluster_property_set/nvpair")) {
+        if (wanted.contains(pair["name"])) {
+            found.options.emplace_back(pair["name"], pair["value"]);
+        }
+    }
+    const auto members = cib.values(fmt::format("status/node_state[{}]/@id", member_test));
+    const auto online = cib.values(fmt::format(
+        "status/node_state[{}][@crmd='online' or @crmd>0][@join='member']/@id", member_test));
+    for (const auto& node : cib.all("configuration/nodes/node")) {
+        auto& state = found.nodes.emplace_back();
+        state.name = node["uname"];
+        state.member = std::ranges::count(members, node["id"]) != 0;
+        state.online = std::ranges::count(online, node["id"]) != 0;
+        if (!node["id"].empty() && node["id"] == cib["dc-uuid"]) {
+            found.dc = state.name;
+        }
+    }
+    return found;
+}
+
 std::map<std::uint32_t, std::string> node_names_in(const xml_node& cib) {
     std::map<std::uint32_t, std::string> names;
     for (const xml_node& node : cib.all("/cib/configuration/nodes/node[not(@type='remote')]")) {
@@ -181,9 +214,8 @@ std::map<std::uint32_t, std::string> node_names_in(const xml_node& cib) {
     return names;
 }
 
-// Pacemaker 2.1.5 writes "true"; later releases write since when, or 0.
 std::set<std::uint32_t> members_in(const xml_node& cib) {
-    return nodes_with(cib, "not(@remote_node='true') and (@in_ccm='true' or @in_ccm>0)");
+    return nodes_with(cib, fmt::format("not(@remote_node='true') and ({})", member_test));
 }
 
 bool is_in_standby(const xml_node& cib, std::uint32_t node_id) {

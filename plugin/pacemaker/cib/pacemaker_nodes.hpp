@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Reads what standby_policy needs from the CIB, and from the state that crm_mon derives from it.
-// Pure functions.
+// Reads the nodes and the cluster's properties from the CIB, and from the state that crm_mon
+// derives from it. Pure functions.
 #pragma once
 
 #include <optional>
 #include <set>
 
+#include "plugin/control/pacemaker_status.hpp"
 #include "plugin/pacemaker/cib/xml.hpp"
 #include "plugin/pacemaker/policy/standby_policy.hpp"
 
@@ -26,6 +27,12 @@ struct pacemaker_nodes {
 
 // Unset if crm_mon has not answered. has_homeless_service holds only if the DC is idle too.
 std::optional<pacemaker_nodes> pacemaker_nodes_in(const xml_node& state, const xml_node& cib);
+
+// The whole name and the value of a property such as stonith-enabled, for "enabled"; empty if it is
+// not set. Pacemaker 3.0.2 prefers a new name, which earlier versions ignore.
+std::pair<std::string, std::string> fencing_property(const xml_node& cib, const std::string& name,
+                                                     bool has_new_names);
+control::cib_status cib_status_in(const xml_node& cib);
 
 // Without remote nodes.
 std::map<std::uint32_t, std::string> node_names_in(const xml_node& cib);

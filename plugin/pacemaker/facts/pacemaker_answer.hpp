@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The state of Pacemaker, as seen from this node: pacemakerd, the CIB and the fencing history. A
-// helper program queries Pacemaker (plugin/pacemaker/main.cpp, packaged with the resource agents),
+// helper program queries Pacemaker (unit/pacemaker_state.cpp, packaged with the resource agents),
 // so that diskhb does not depend on Pacemaker's libraries.
 #pragma once
 

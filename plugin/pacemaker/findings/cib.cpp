@@ -7,7 +7,7 @@
 #include <boost/algorithm/string/case_conv.hpp>
 #include <set>
 
-#include "plugin/pacemaker/cib/xml.hpp"
+#include "plugin/pacemaker/cib/pacemaker_nodes.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -71,19 +71,9 @@ cib_agents agents_in(const std::string& cib, bool only_of_quorum) {
     return found;
 }
 
-// Pacemaker 3.0.2 has renamed the property, and prefers the new name. The tools' set comes first.
 std::string property_against_stonith(const std::string& cib) {
-    const model::xml_node root(cib);
-    for (const char* const name : {"fencing-enabled", "stonith-enabled"}) {
-        for (const char* const set : {"@id='cib-bootstrap-options'", "not(rule)"}) {
-            const auto values =
-                root.values(fmt::format("//crm_config/*[{}]/nvpair[@name='{}']/@value", set, name));
-            if (!values.empty()) {
-                return is_false(values.front()) ? name : "";
-            }
-        }
-    }
-    return {};
+    const auto [name, value] = model::fencing_property(model::xml_node(cib), "enabled", true);
+    return is_false(value) ? name : "";
 }
 
 }  // namespace diskhb::cli

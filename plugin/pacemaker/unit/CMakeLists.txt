@@ -3,13 +3,20 @@
 # Pacemaker's libraries. Their sonames change from release to release.
 pkg_check_modules(pacemaker_api REQUIRED IMPORTED_TARGET
     pacemaker-cib pacemaker libxml-2.0)
+pkg_check_modules(glib REQUIRED IMPORTED_TARGET glib-2.0)
+
+# It frees Pacemaker's XML with free_xml(), as sbd does: Pacemaker 3 deprecates that, and has no
+# other public function for it.
+add_library(diskhb_cib_connection STATIC cib_connection.cpp)
+target_include_directories(diskhb_cib_connection PRIVATE ${PROJECT_SOURCE_DIR})
+target_link_libraries(diskhb_cib_connection PUBLIC diskhb_flags PkgConfig::pacemaker_api PkgConfig::glib)
 
 add_executable(diskhb-pacemaker-state pacemaker_state.cpp)
 each_by_itself(pacemaker_state.cpp)
 set_target_properties(diskhb-pacemaker-state PROPERTIES OUTPUT_NAME pacemaker-state)
 target_include_directories(diskhb-pacemaker-state PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/diskhb)
 target_link_libraries(diskhb-pacemaker-state PRIVATE
-    diskhb_pacemaker Boost::headers PkgConfig::pacemaker_api nlohmann_json::nlohmann_json)
+    diskhb_cib_connection diskhb_pacemaker Boost::headers nlohmann_json::nlohmann_json)
 # Do not use Pacemaker's deprecated interfaces.
 target_compile_definitions(diskhb-pacemaker-state PRIVATE PCMK_ALLOW_DEPRECATED=0)
 # Pacemaker's .pc files list more libraries than this program uses, so link only the necessary ones.
@@ -17,19 +24,17 @@ target_link_options(diskhb-pacemaker-state PRIVATE -Wl,--as-needed)
 install(TARGETS diskhb-pacemaker-state DESTINATION ${DISKHB_LIBEXEC_DIR}
     COMPONENT resource-agents)
 
-# The unit beside Pacemaker. It frees Pacemaker's XML with free_xml(), as sbd does: Pacemaker 3
-# deprecates that, and has no other public function for it.
-pkg_check_modules(glib REQUIRED IMPORTED_TARGET glib-2.0)
+# The unit beside Pacemaker.
 pkg_check_modules(pacemaker_fencing REQUIRED IMPORTED_TARGET pacemaker-fencing)
 add_executable(diskhb-standby action_reporter.cpp address_sweeper.cpp agent_files.cpp attribute_writer.cpp
-    cib_connection.cpp diskhbd_link.cpp episode_sender.cpp fencer_connection.cpp fencing_reader.cpp
+    diskhbd_link.cpp episode_sender.cpp fencer_connection.cpp fencing_reader.cpp
     former_keeper.cpp idle_question.cpp pacemaker_view.cpp result_cleaner.cpp
     standby_keeper.cpp standby_main.cpp transition_delay.cpp unit_memory.cpp)
-each_by_itself(cib_connection.cpp fencer_connection.cpp)
-set_source_files_properties(cib_connection.cpp fencer_connection.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+each_by_itself(fencer_connection.cpp)
+set_source_files_properties(fencer_connection.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 target_include_directories(diskhb-standby PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/diskhb)
-target_link_libraries(diskhb-standby PRIVATE diskhb_pacemaker PkgConfig::pacemaker_api
-    PkgConfig::pacemaker_fencing PkgConfig::glib)
+target_link_libraries(diskhb-standby PRIVATE diskhb_cib_connection diskhb_pacemaker
+    PkgConfig::pacemaker_fencing)
 target_link_options(diskhb-standby PRIVATE -Wl,--as-needed)
 optimize_less(-Og diskhb-standby)
 use_headers(diskhb_plugin_headers diskhb-standby)

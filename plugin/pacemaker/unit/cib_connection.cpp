@@ -18,7 +18,6 @@
 namespace diskhb::pacemaker {
 namespace {
 
-constexpr const char* program_name = "diskhb-standby";
 constexpr int call_timeout_s = 8;
 
 unsigned long changes = 0;
@@ -33,8 +32,10 @@ std::string problem_of(int result) {
 
 }  // namespace
 
-// This stops the libraries from logging to syslog and stderr.
-cib_connection::cib_connection() { crm_log_preinit(program_name, 0, nullptr); }
+// This loads the schemas, and stops the libraries from logging to syslog and stderr.
+cib_connection::cib_connection(const char* program, cib_use use) : program_(program), use_(use) {
+    crm_log_preinit(program, 0, nullptr);
+}
 
 void cib_connection::wait(std::chrono::milliseconds most) {
     bool is_over = false;
@@ -67,6 +68,7 @@ std::optional<std::string> cib_connection::query() {
     const std::unique_ptr<xmlBuffer, void (*)(xmlBuffer*)> text(xmlBufferCreate(), xmlBufferFree);
     if (result != pcmk_ok || root == nullptr ||
         xmlNodeDump(text.get(), root->doc, root, 0, 0) < 0) {
+        problem_ = result != pcmk_ok ? pcmk_strerror(result) : "the CIB is empty";
         close();
         return std::nullopt;
     }
@@ -99,13 +101,17 @@ bool cib_connection::open() {
     close();
     cib_t* const cib = cib_new();
     cib_ = cib;
-    if (cib == nullptr || cib->cmds->signon(cib, program_name, cib_command) != pcmk_ok) {
-        close();
-        return false;
+    const bool follows = use_ == cib_use::follow_and_change;
+    int result = cib == nullptr
+                     ? -ENOMEM
+                     : cib->cmds->signon(cib, program_, follows ? cib_command : cib_query);
+    if (result == pcmk_ok && follows) {
+        cib->call_timeout = call_timeout_s;
+        result = cib->cmds->add_notify_callback(cib, "cib_diff_notify",
+                                                [](const char*, xmlNode*) { ++changes; });
     }
-    cib->call_timeout = call_timeout_s;
-    if (cib->cmds->add_notify_callback(cib, "cib_diff_notify",
-                                       [](const char*, xmlNode*) { ++changes; }) != pcmk_ok) {
+    if (result != pcmk_ok) {
+        problem_ = pcmk_strerror(result);
         close();
     }
     return is_open();

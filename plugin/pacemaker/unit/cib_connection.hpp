@@ -9,9 +9,11 @@
 
 namespace diskhb::pacemaker {
 
+enum class cib_use { one_query, follow_and_change };
+
 class cib_connection {
   public:
-    cib_connection();
+    cib_connection(const char* program, cib_use use);
     ~cib_connection() { close(); }
     cib_connection(const cib_connection&) = delete;
     cib_connection& operator=(const cib_connection&) = delete;
@@ -21,8 +23,9 @@ class cib_connection {
     static unsigned long changes_so_far();
     // Since the last query; also if the connection is lost.
     bool has_changed() const;
-    // Connects if necessary. Unset if Pacemaker does not answer.
+    // Connects if necessary. Unset if Pacemaker does not answer; problem() then says why.
     std::optional<std::string> query();
+    const std::string& problem() const noexcept { return problem_; }
     // These return the problem, if any. It is none if the XPath finds nothing.
     std::string modify(const char* section, const std::string& xml);
     std::string remove(const std::string& xpath);
@@ -32,6 +35,9 @@ class cib_connection {
     bool open();
     void close();
 
+    const char* program_;
+    cib_use use_;
+    std::string problem_;
     void* cib_ = nullptr;  // a cib_t, whose headers would bring many macros
 };
 

@@ -3,18 +3,13 @@
 // `diskhb status --cluster`. Exits with 0 regardless of that state. It pings pacemakerd and reads
 // the local CIB through Pacemaker's C APIs, and asks stonith_admin(8) for the fencing history.
 #include <glib.h>
-#include <libxml/parser.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdio>
 #include <ctime>
-#include <memory>
-#include <string_view>
 
 // The headers of Pacemaker 2.1.2 break C++ unless glib.h comes first, and logging.h only once.
-#include <crm/cib.h>
 #include <crm/common/ipc.h>
 #include <crm/common/ipc_pacemakerd.h>
 #include <crm/common/results.h>
@@ -25,6 +20,8 @@
 #include "plugin/control/pacemaker_status.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/pacemaker/cib/pacemaker_fencing.hpp"
+#include "plugin/pacemaker/cib/pacemaker_nodes.hpp"
+#include "plugin/pacemaker/unit/cib_connection.hpp"
 
 namespace diskhb::pacemaker {
 
@@ -33,12 +30,6 @@ namespace {
 constexpr const char* client_name = "diskhb";
 
 std::string text_of(const char* text) { return text == nullptr ? std::string() : text; }
-
-model::xml_node copy_of(xmlNode* root) {
-    const std::unique_ptr<xmlBuffer, void (*)(xmlBuffer*)> text(xmlBufferCreate(), xmlBufferFree);
-    (void)xmlNodeDump(text.get(), root->doc, root, 0, 0);
-    return model::xml_node(text_of(reinterpret_cast<const char*>(xmlBufferContent(text.get()))));
-}
 
 void take_ping(pcmk_ipc_api_t*, enum pcmk_ipc_event event, crm_exit_t status, void* data,
                void* target) {
@@ -60,42 +51,6 @@ void take_ping(pcmk_ipc_api_t*, enum pcmk_ipc_event event, crm_exit_t status, vo
     result.state = text_of(pcmk_pacemakerd_api_daemon_state_enum2text(ping.state));
     if (ping.last_good > 0) {
         result.last_good_ago_s = std::max<std::int64_t>(0, std::time(nullptr) - ping.last_good);
-    }
-}
-
-// Pacemaker 2.1 writes "true" and "online"; later releases write the time at which the node entered
-// that state, or 0.
-bool is_true(const std::string& text, std::string_view word) {
-    return text == word || (text != "0" && !text.empty() &&
-                            text.find_first_not_of("0123456789") == std::string::npos);
-}
-
-void take_cib(const model::xml_node& cib, control::cib_status& result) {
-    result.version = cib["admin_epoch"] + "." + cib["epoch"] + "." + cib["num_updates"];
-    result.quorate = cib["have-quorum"] == "1";
-    const auto dc = cib["dc-uuid"];
-    // These determine how Pacemaker reacts to a loss of nodes.
-    constexpr std::array wanted = {"stonith-enabled",  "fencing-enabled",      "no-quorum-policy",
-                                   "maintenance-mode", "node-health-strategy", "have-watchdog"};
-    for (const auto& pair : cib.all("configuration/crm_config/cluster_property_set/nvpair")) {
-        const auto name = pair["name"];
-        if (std::find(wanted.begin(), wanted.end(), name) != wanted.end()) {
-            result.options.emplace_back(name, pair["value"]);
-        }
-    }
-    for (const auto& node : cib.all("configuration/nodes/node")) {
-        control::cib_node state;
-        state.name = node["uname"];
-        const auto id = node["id"];
-        result.dc = !dc.empty() && id == dc ? state.name : result.dc;
-        for (const auto& seen : cib.all("status/node_state")) {
-            if (seen["id"] == id) {
-                state.member = is_true(seen["in_ccm"], "true");
-                state.online =
-                    state.member && is_true(seen["crmd"], "online") && seen["join"] == "member";
-            }
-        }
-        result.nodes.push_back(state);
     }
 }
 
@@ -123,30 +78,12 @@ control::pacemakerd_status ask_pacemakerd() {
 }
 
 // Honours the environment variable CIB_file, like Pacemaker's own tools.
-control::cib_status ask_cib() {
+control::cib_status ask_cib(cib_connection& connection) {
+    if (const auto text = connection.query()) {
+        return model::cib_status_in(model::xml_node(*text));
+    }
     control::cib_status result;
-    const std::unique_ptr<cib_t, void (*)(cib_t*)> cib(cib_new(), cib_delete);
-    if (cib == nullptr) {
-        result.error = "out of memory";
-        return result;
-    }
-    int error = cib->cmds->signon(cib.get(), client_name, cib_query);
-    if (error != pcmk_ok) {
-        result.error = pcmk_strerror(error);
-        return result;
-    }
-    xmlNode* document = nullptr;
-    error = cib->cmds->query(cib.get(), nullptr, &document, cib_sync_call);
-    if (error != pcmk_ok || document == nullptr) {
-        result.error = error != pcmk_ok ? pcmk_strerror(error) : "the CIB is empty";
-    } else {
-        result.connected = true;
-        take_cib(copy_of(document), result);
-    }
-    if (document != nullptr) {
-        xmlFreeDoc(document->doc);
-    }
-    (void)cib->cmds->signoff(cib.get());
+    result.error = connection.problem();
     return result;
 }
 
@@ -168,9 +105,8 @@ int main() {
     // its caller reports that Pacemaker did not respond.
     constexpr unsigned run_time_max_s = 10;
     alarm(run_time_max_s);
-    // Loads the schemas, and stops the libraries from logging to syslog and stderr.
-    crm_log_preinit(client_name, 0, nullptr);
-    const control::pacemaker_status status{ask_pacemakerd(), ask_cib(), ask_fencer(), {}};
+    cib_connection connection(client_name, cib_use::one_query);
+    const control::pacemaker_status status{ask_pacemakerd(), ask_cib(connection), ask_fencer(), {}};
     // Replace invalid UTF-8, which names in the CIB may contain, because dump() would throw.
     const auto line =
         control::as_json(status).dump(-1, ' ', false, control::json::error_handler_t::replace);

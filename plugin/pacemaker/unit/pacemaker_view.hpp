@@ -49,7 +49,7 @@ class pacemaker_view {
 
   private:
     boost::asio::io_context& loop_;
-    cib_connection connection_;
+    cib_connection connection_{"diskhb-standby", cib_use::follow_and_change};
     snapshot latest_;
     std::optional<model::xml_node> state_;
     std::optional<tool_run> state_run_;
