@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include "plugin/host/units.hpp"
 #include "plugin/ring/setup/former_rings.hpp"
 #include "plugin/setup/conf_agreement.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/setup/job_process.hpp"
+#include "plugin/setup/setup_job.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>

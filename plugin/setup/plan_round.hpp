@@ -36,4 +36,8 @@ struct plan_round {
     bool restarts_rings() const;
 };
 
+// Adds what a plan says beside its steps: the price, and the notes.
+// Throws setup_error(exit_config) if no node could restore the timers.
+void describe_round(plan_round& round);
+
 }  // namespace diskhb::cli

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/setup/plan_words.hpp"
+#include "plugin/setup/plan_round.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/setup/planned_config.hpp"
+#include "plugin/setup/setup_plan.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

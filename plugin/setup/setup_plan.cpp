@@ -11,9 +11,8 @@
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/former_name.hpp"
 #include "plugin/setup/plan_obstacles.hpp"
-#include "plugin/setup/plan_words.hpp"
+#include "plugin/setup/plan_round.hpp"
 #include "plugin/setup/planned_conf.hpp"
-#include "plugin/setup/planned_config.hpp"
 #include "plugin/setup/setup_steps.hpp"
 #include "plugin/setup/wanted_layout.hpp"
 

@@ -77,4 +77,8 @@ std::string why_dependent(const corosync::corosync_conf& conf, const cluster_pic
 // Whether the running Corosync is known to lack our quorum device, and in a removal the rings.
 bool is_released(const plan_facts& input);
 
+// The text of diskhb.toml, which keeps all else that the owner has written. Empty for an empty
+// layout. Throws setup_error.
+std::string planned_config(const plan_facts& input, const health::layout& target);
+
 }  // namespace diskhb::cli

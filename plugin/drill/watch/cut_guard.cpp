@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/drill/watch/cut_guard.hpp"
-
+// The guard process for a network cut.
 #include <fmt/format.h>
 #include <poll.h>
 #include <sys/mman.h>

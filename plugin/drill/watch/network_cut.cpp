@@ -16,7 +16,6 @@
 #include <utility>
 
 #include "base/owned_fd.hpp"
-#include "plugin/drill/watch/cut_guard.hpp"
 #include "plugin/host/child_process.hpp"
 #include "plugin/net/packet.hpp"
 #include "plugin/net/udp_packet.hpp"

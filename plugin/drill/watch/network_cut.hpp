@@ -106,4 +106,7 @@ class network_cut {
 // local address, peer address and port of each path, and then what is spared, if anything.
 int cut_guard_main(const std::vector<std::string>& arguments);
 
+// The path of nft; empty if it is not installed.
+std::string nft_program();
+
 }  // namespace diskhb::drill

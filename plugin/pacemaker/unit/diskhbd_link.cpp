@@ -7,7 +7,6 @@
 
 #include "diskhb/error.hpp"
 #include "plugin/host/network_record.hpp"
-#include "plugin/pacemaker/unit/former_keeper.hpp"
 #include "plugin/paths/policy/silence.hpp"
 
 namespace diskhb::pacemaker {

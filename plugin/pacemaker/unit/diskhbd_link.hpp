@@ -4,6 +4,8 @@
 
 #include <spdlog/fwd.h>
 
+#include <string>
+
 #include "control/control_client.hpp"
 #include "plugin/pacemaker/unit/tool_run.hpp"
 #include "plugin/paths/policy/node_role.hpp"
@@ -37,5 +39,10 @@ class diskhbd_link {
     moment told_at_ = this_moment();
     rules::network_outlook outlook_;
 };
+
+// The agent of version 0.4.0 has started processes that live as long as Pacemaker. After an upgrade
+// they get no roles from diskhbd, and would end each standby. This ends them, and deletes their
+// files. `socket` is that of diskhbd.
+void end_former_keeper(spdlog::logger& log, const std::string& socket);
 
 }  // namespace diskhb::pacemaker

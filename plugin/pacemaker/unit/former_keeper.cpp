@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/pacemaker/unit/former_keeper.hpp"
+#include "plugin/pacemaker/unit/diskhbd_link.hpp"
 
 #include <spdlog/logger.h>
 #include <sys/stat.h>

@@ -4,15 +4,45 @@
 // it wait longer. Not thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <map>
+#include <optional>
 
 #include "plugin/paths/policy/node_role.hpp"
 #include "plugin/paths/policy/reasons.hpp"
-#include "plugin/paths/policy/relay_grace.hpp"
 #include "plugin/paths/policy/side_ranking.hpp"
 #include "plugin/sensor/fault_term.hpp"
+#include "plugin/sensor/recorded.hpp"
 
 namespace diskhb::ringd {
+
+// For how long a node keeps its services once the relay no longer serves all its clients. Gaps add
+// up, so a relay that works only now and then keeps none. A pure state machine that counts steps of
+// 100 ms; not thread-safe.
+class relay_grace {
+  public:
+    enum class clients {
+        relayed,
+        unserved,
+        on_own_nic,  // as after the repair, before the nodes have found each other
+    };
+
+    void step(clients now) noexcept {
+        if (now == clients::relayed) {
+            debt_ = std::max(debt_.value_or(0), 1U) - 1;
+        } else if (debt_) {
+            debt_ = std::min(*debt_ + (now == clients::unserved ? 10 : 3), debt_most);
+        }
+    }
+    bool keeps_services() const noexcept { return debt_ && *debt_ < debt_most; }
+
+  private:
+    // 1.3 s; the proof itself takes 0.7 s to end.
+    static constexpr unsigned debt_most = 130;
+
+    std::optional<unsigned> debt_;  // unset until the relay has served the clients
+    DISKHB_RECORDED_CLASS(relay_grace, debt_)
+};
 
 struct blame {
     // These two last until the network has been steady.

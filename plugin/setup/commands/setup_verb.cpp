@@ -12,7 +12,7 @@
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/former_name.hpp"
 #include "plugin/setup/growth.hpp"
-#include "plugin/setup/job_process.hpp"
+#include "plugin/setup/setup_job.hpp"
 #include "plugin/setup/setup_steps.hpp"
 #include "plugin/setup/setup_survey.hpp"
 #include "plugin/status/facts/cluster_survey.hpp"

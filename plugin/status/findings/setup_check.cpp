@@ -13,7 +13,6 @@
 #include "plugin/corosync/conf/timer_advice.hpp"
 #include "plugin/drill/findings/drill_check.hpp"
 #include "plugin/status/findings/protection.hpp"
-#include "plugin/status/findings/reboot_check.hpp"
 #include "plugin/status/findings/warnings.hpp"
 #include "plugin/status/findings/watchdog_check.hpp"
 #include "plugin/volume/findings/seal_check.hpp"

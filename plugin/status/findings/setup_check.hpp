@@ -74,4 +74,7 @@ control::cluster_check_output check_node(const setup_check_facts& input);
 // With those faults, sorted by severity.
 std::vector<finding> check_setup(const setup_check_facts& input);
 
+// Whether a node would come back from a reboot with what it has now.
+std::vector<finding> check_reboot(const setup_check_facts& input);
+
 }  // namespace diskhb::cli

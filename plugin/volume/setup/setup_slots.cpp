@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/volume/setup/setup_slots.hpp"
+#include "plugin/volume/setup/volume_survey.hpp"
 
 #include <algorithm>
 

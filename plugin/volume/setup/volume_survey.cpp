@@ -12,7 +12,6 @@
 #include "plugin/setup/former_name.hpp"
 #include "plugin/setup/node_supply.hpp"
 #include "plugin/volume/device_identity.hpp"
-#include "plugin/volume/setup/setup_slots.hpp"
 #include "plugin/volume/tools/device_facts.hpp"
 #include "plugin/volume/tools/key_maker.hpp"
 #include "plugin/volume/tools/unknown_data.hpp"

@@ -2,7 +2,10 @@
 // Looks at all volumes that a plan can concern, and changes nothing. Not thread-safe.
 #pragma once
 
+#include <map>
+
 #include "plugin/setup/plan_facts.hpp"
+#include "plugin/setup/setup_plan.hpp"
 
 namespace diskhb::cli {
 
@@ -13,5 +16,9 @@ void survey_volumes(plan_facts& input);
 
 // Measures the volumes of new rings, if they are formatted.
 void measure_for_plan(plan_facts& input);
+
+// Sets `slots` and `lacks_slots` by reading the volume, and the other volumes in diskhb.toml.
+// Throws setup_error(exit_in_use) if they have no room for all nodes.
+void look_at_slots(plan_facts& input);
 
 }  // namespace diskhb::cli
