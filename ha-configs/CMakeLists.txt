@@ -47,11 +47,11 @@ function(install_page source destination)
     install(FILES ${adapted} DESTINATION ${destination} COMPONENT diskhb)
 endfunction()
 install_page(${PROJECT_SOURCE_DIR}/README.md share/doc/diskhb)
-foreach(page CHANGELOG admin/by-hand admin/choosing admin/drill admin/faulty-network
-        admin/history admin/limits admin/messages admin/metrics admin/proxmox
-        admin/operating admin/pacemaker admin/packages admin/peers admin/performance admin/relay
-        admin/security admin/services admin/setup admin/standby admin/status admin/storage
-        admin/suitable-storage admin/quorum-disk admin/troubleshooting admin/two-nodes admin/two-sites admin/without-corosync
+foreach(page CHANGELOG admin/install admin/messages admin/metrics admin/monitoring admin/operating admin/outages
+        admin/pacemaker admin/proxmox admin/quorum-disk admin/relay admin/setup admin/storage admin/troubleshooting
+        admin/two-sites
+        design/corosync-timers design/limits design/performance design/reporting design/set-up-steps design/threats
+        design/traffic design/without-corosync
         design/architecture design/channel design/path-choice
         design/engine design/episodes design/format design/glossary design/hacking
         design/library design/quorum design/replication design/timeouts)
@@ -66,12 +66,21 @@ function(install_page_alias alias page)
     file(CREATE_LINK ${page} ${CMAKE_CURRENT_BINARY_DIR}/aliases/${alias} SYMBOLIC)
     install(FILES ${CMAKE_CURRENT_BINARY_DIR}/aliases/${alias} DESTINATION share/doc/diskhb COMPONENT diskhb)
 endfunction()
+install_page_alias(choosing.md setup.md)
+install_page_alias(drill.md monitoring.md)
 install_page_alias(emergency.md quorum-disk.md)
-install_page_alias(paths.md suitable-storage.md)
+install_page_alias(faulty-network.md outages.md)
+install_page_alias(packages.md install.md)
+install_page_alias(paths.md storage.md)
+install_page_alias(peers.md setup.md)
 install_page_alias(routes.md relay.md)
-install_page_alias(timers.md suitable-storage.md)
-install(FILES ../diskhb/doc/admin/drill-report.png ../diskhb/doc/admin/drill-timeline.png
-    ../diskhb/doc/admin/measure-report.png DESTINATION share/doc/diskhb COMPONENT diskhb)
+install_page_alias(security.md operating.md)
+install_page_alias(services.md outages.md)
+install_page_alias(status.md monitoring.md)
+install_page_alias(suitable-storage.md storage.md)
+install_page_alias(timers.md storage.md)
+install(FILES ../diskhb/doc/admin/drill-report.png ../diskhb/doc/design/drill-timeline.png
+    ../diskhb/doc/design/measure-report.png DESTINATION share/doc/diskhb COMPONENT diskhb)
 
 install(FILES units/corosync-qdevice.service DESTINATION ${DISKHB_UNIT_DIR} COMPONENT qdevice-shim)
 install_for_prefix(PROGRAM sbin qdevice-shim units/corosync-qdevice-tool)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The steps of storage.md move ring and quorum disk to another LUN, which gets a new key."""
+"""The steps of storage.md and quorum-disk.md move ring and quorum disk to another LUN, which gets a new key."""
 from plain_lab import PATH, PlainLab
-from procedure import PAGE, move_steps
+from procedure import present_move_steps
 from scenario import run
 from service_lab import wait_status
 from stream import Stream
@@ -19,7 +19,7 @@ def body(lab, report):
     key_id, stream = first.ring_status()["seal_key_id"], Stream(lab, rate=20).start()
     for node in lab.nodes:
         shell(node, f"echo {lab.seal_key.strip()} >>/etc/diskhb/key")
-    for what, nodes, commands in move_steps(lab.nodes, new.device, PAGE):
+    for what, nodes, commands in present_move_steps(lab.nodes, new.device):
         report.step(what)
         for node in nodes:
             shell(node, " && ".join(commands))

@@ -157,7 +157,7 @@ def body(lab, report):
     lab.cut("all")
     report.check(not write_for(lab, 3), "etcd takes writes in a cut without diskhb")
     lab.heal()
-    text = page_text("without-corosync.md").replace("/dev/disk/by-id/YOUR-LUN", lab.volume.path(first)).replace("192.0.2.", "10.77.0.")
+    text = page_text("../design/without-corosync.md").replace("/dev/disk/by-id/YOUR-LUN", lab.volume.path(first)).replace("192.0.2.", "10.77.0.")
     formatting, start = re.findall(r"^ {7}([a-z].*)", text, re.M)
     hosts, staying = re.findall("```toml(.*?)```", text, re.S)
     first.run(["sh", "-ec", formatting])

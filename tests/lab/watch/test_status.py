@@ -12,7 +12,7 @@ from plain_lab import PlainLab, diskhb
 from sandbox import LabError, wait_until
 from scenario import run
 
-PAGE = os.path.join(SOURCE, "diskhb/doc/admin/status.md")
+PAGE = os.path.join(SOURCE, "diskhb/doc/design/reporting.md")
 VOLUME = "/run/lun"
 LOSS = "add table netdev loss; add chain netdev loss in { type filter hook ingress device eth0 priority 0; };" \
        " add rule netdev loss in numgen random mod 100 < 25 drop"
