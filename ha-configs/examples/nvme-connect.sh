@@ -3,7 +3,7 @@
 # without multipathd. The same on all nodes; run it at boot.
 #
 # A dead path stalls the volume for up to three keep-alive timeouts and 2 s: 5 s here, 17 s by default. That is
-# longer than the example timers of the ring's link and the quorum device tolerate; suitable-storage.md has values that fit.
+# longer than the example timers of the ring's link and the quorum device tolerate; storage.md has values that fit.
 #
 # When all paths are lost, I/O fails after fast_io_fail_tmo, so that diskhb can open the volume again when it is back;
 # by default I/O would wait for ctrl-loss-tmo, 600 s. ctrl-loss-tmo is also how long the kernel tries to reconnect

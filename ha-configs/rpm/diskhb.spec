@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# For RHEL 9 and 10, SLES 16 and Fedora; diskhb/doc/admin/packages.md says what is tested.
+# For RHEL 9 and 10, SLES 16 and Fedora; diskhb/doc/design/hacking.md says what is tested.
 # ha-configs/build-packages builds it. It uses only macros of rpm itself, so that tests/admin/rpm
 # runs the same scriptlets as these systems.
 

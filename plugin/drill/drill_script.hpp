@@ -23,7 +23,7 @@ struct drill_plan {
     bool for_all = false;       // every node loses its network, not only this one
     bool spares_pings = false;  // see drill_limits
     // Durations of the stages. `before` should be longer than 10 s: for 10 s after a link was down,
-    // knet takes longer to detect another failure (doc/admin/drill.md, "back-off").
+    // knet takes longer to detect another failure (doc/design/corosync-timers.md, "back-off").
     std::chrono::milliseconds before{};
     std::chrono::milliseconds during{};       // traffic while the network is cut
     std::chrono::milliseconds after{};        // traffic after the network is restored

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The networks of this host: whether it shows signs of clients on each, and whom it could ask there
-// (doc/admin/services.md). Only the functions that take a netlink do I/O (host_reading.cpp).
+// (doc/admin/outages.md). Only the functions that take a netlink do I/O (host_reading.cpp).
 #pragma once
 
 #include "plugin/net/client_sign.hpp"

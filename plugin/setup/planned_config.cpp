@@ -79,7 +79,7 @@ void refuse_quorum_change(const host_config& config, const std::string& volume) 
             exit_unsafe,
             volume +
                 " is also a quorum volume; take the quorum disk out with "
-                "--quorum=none, or move it first as in /usr/share/doc/diskhb/storage.md");
+                "--quorum=none, or move it first as in /usr/share/doc/diskhb/quorum-disk.md");
     }
 }
 

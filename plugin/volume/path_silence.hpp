@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // How long a volume stops responding when one of its paths is lost, according to the kernel's
-// current timeouts for iSCSI, FC and NVMe over Fabrics. diskhb/doc/admin/suitable-storage.md
+// current timeouts for iSCSI, FC and NVMe over Fabrics. diskhb/doc/design/corosync-timers.md
 // explains the waits, and how to shorten them. Read-only: stat(2), sysfs(5).
 //
 // Sources: drivers/scsi/libiscsi.c (iscsi_check_transport_timeouts), scsi_transport_iscsi.c and

@@ -8,7 +8,7 @@ from storage_checks import lose_each_path
 
 FORMAT = "diskhb format --cluster tide --slots 2 --ring-size 1M"
 SUBSYSTEM = "nqn.2014-08.org.example:diskhb"
-# The guests have one processor, which the kernel's worker would occupy for seconds (suitable-storage.md).
+# The guests have one processor, which the kernel's worker would occupy for seconds (corosync-timers.md).
 NVME_WORKER_NICE = "/sys/devices/virtual/workqueue/nvme_tcp_wq/nice"
 NVME_TARGET = f"""set -e
 modprobe -a nvmet-tcp && modprobe brd rd_nr=1 rd_size=65536

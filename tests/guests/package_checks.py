@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Upgrade, downgrade and removal of the packages, as packages.md and operating.md describe them."""
+"""Upgrade, downgrade and removal of the packages, as install.md and operating.md describe them."""
 
 from cluster import Failed, Stream, alone, expect, links, start_pacemaker, steady, whole, without
 from pace import pace

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The check that makes the cluster: diskhb/doc/admin/by-hand.md."""
+"""The check that makes the cluster: diskhb/doc/admin/setup.md, "Set up by hand"."""
 
 import os
 import subprocess
@@ -9,7 +9,7 @@ from lab import HERE, INITIATOR, PORTALS, corosync_conf, together
 
 
 def readme(lab):
-    """by-hand.md followed on a partition of the array's disk: ring is link 1, the quorum device votes on both nodes"""
+    """the set-up by hand, followed on a partition of the array's disk: ring is link 1, the quorum device votes on both nodes"""
     with open(f"{lab.folder}/share/authkey", "wb") as key:
         key.write(os.urandom(256))
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", f"{lab.folder}/share/id_ed25519"], check=True)

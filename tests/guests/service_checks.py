@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""GFS2, lvmlockd and DRBD while the cluster's network is cut (diskhb/doc/admin/peers.md)."""
+"""GFS2, lvmlockd and DRBD while the cluster's network is cut (diskhb/doc/admin/setup.md)."""
 
 import contextlib
 

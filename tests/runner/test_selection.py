@@ -38,7 +38,7 @@ class Selection(unittest.TestCase):
         self.assertEqual(tests_with("|".join(f"slow_{part}" for part in parts)), tests_with("slow"))
 
     def test_even_a_page_selects_the_dangerous_code(self):
-        self.assertEqual(parts_for("diskhb/doc/admin/limits.md"), {"law"})
+        self.assertEqual(parts_for("diskhb/doc/admin/outages.md"), {"law"})
         self.assertLessEqual({"lab.situation_hanging", "lab.services_standby", "lab.setup_guests", "lab.relay_firewall"}, tests_with("slow_law"))
 
     def test_a_change_selects_all_that_its_files_select(self):

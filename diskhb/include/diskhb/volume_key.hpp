@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The key of sealed volumes (doc/admin/security.md). A process that has used a key writes no core
+// The key of sealed volumes (doc/design/threats.md). A process that has used a key writes no core
 // file from then on, and only root may trace it.
 #pragma once
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Recommends knet and totem timers for a ring over a volume, and checks the timers in a
-// corosync.conf. diskhb/doc/admin/suitable-storage.md explains the formulas. Pure functions;
+// corosync.conf. diskhb/doc/design/corosync-timers.md explains the formulas. Pure functions;
 // thread-safe.
 #pragma once
 

@@ -27,7 +27,7 @@ daemon::firewall_packet packet_on(const configured_ring& ring, const corosync::c
 std::vector<finding> obstacles_for(const char* user, daemon::firewall_packet packet,
                                    const daemon::firewall& firewall);
 
-// A packet that must pass between two nodes (doc/admin/security.md, "Ports").
+// A packet that must pass between two nodes (doc/admin/install.md, "Ports").
 struct needed_port {
     const char* user = "";
     daemon::firewall_packet packet;  // on the network

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Whether services would follow the network (doc/admin/services.md). Pure functions.
+// Whether services would follow the network (doc/admin/outages.md). Pure functions.
 #pragma once
 
 #include "control/ring_status.hpp"

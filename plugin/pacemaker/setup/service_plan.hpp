@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The part of a set-up that makes services leave a node without network (doc/admin/services.md).
+// The part of a set-up that makes services leave a node without network (doc/admin/outages.md).
 // Pure functions; thread-safe.
 #pragma once
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The table [paths] of diskhb.toml, combined with corosync.conf: what the choice between network
-// and ring needs (doc/admin/faulty-network.md). Errors are thrown as setup_error(exit_config).
+// and ring needs (doc/design/path-choice.md). Errors are thrown as setup_error(exit_config).
 #pragma once
 
 #include <array>

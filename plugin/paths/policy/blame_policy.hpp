@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Decides whether this node's side is cut off, and whether it gives up its services
-// (doc/admin/services.md). A pure state machine that counts steps of 100 ms, so a stall only makes
-// it wait longer. Not thread-safe.
+// (doc/design/path-choice.md). A pure state machine that counts steps of 100 ms, so a stall only
+// makes it wait longer. Not thread-safe.
 #pragma once
 
 #include <map>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Which side of a divided cluster can serve its clients better (doc/admin/services.md). A pure
+// Which side of a divided cluster can serve its clients better (doc/design/path-choice.md). A pure
 // function of the nodes' views, so all nodes that read the same views get the same result.
 #pragma once
 

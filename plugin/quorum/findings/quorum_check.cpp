@@ -211,7 +211,7 @@ class checker {
             add(severity::advice,
                 fmt::format("{}: a lost path can block its I/O for up to {}; a vote that depends "
                             "on this volume ends after drop = {} ms; see "
-                            "/usr/share/doc/diskhb/suitable-storage.md for shorter timeouts",
+                            "/usr/share/doc/diskhb/storage.md for shorter timeouts",
                             volume.path, to_text(*worst), drop_ms));
         }
     }

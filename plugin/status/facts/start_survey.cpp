@@ -98,10 +98,10 @@ void start_quorum(const host_config& config, bool is_watch, health::layout& want
         input.of_host.push_back(std::move(*found));
     }
     if (!facts.config.new_volumes.empty()) {
-        input.of_host.push_back(finding{finding::severity::advice, "diskhb.toml has new_volumes",
-                                        "finish that change as in /usr/share/doc/diskhb/storage.md",
-                                        "quorum"}
-                                    .leaving(protection::degraded));
+        input.of_host.push_back(
+            finding{finding::severity::advice, "diskhb.toml has new_volumes",
+                    "finish that change as in /usr/share/doc/diskhb/quorum-disk.md", "quorum"}
+                .leaving(protection::degraded));
         return;
     }
     const std::string mode = name_of(facts.config.how);

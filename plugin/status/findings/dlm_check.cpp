@@ -19,7 +19,7 @@ using drill::dlm_protocol;
 constexpr std::uint16_t dlm_port = 21064;
 constexpr const char* dlm_mismatch_text =
     "nodes with different protocols hang each other; to change the protocol, see the section DLM "
-    "in /usr/share/doc/diskhb/peers.md";
+    "in /usr/share/doc/diskhb/setup.md";
 
 void check_sctp(const dlm_facts& facts, std::vector<finding>& found) {
     const auto advise = [&](const std::string& text) {

@@ -55,7 +55,7 @@ network_need dlm_need(const network_users& users) {
             {finding::severity::note,
              name + ": DLM uses TCP; with peers = true, the ring carries it; some kernels do not "
                     "start DLM over TCP if Corosync has more than one link, and need "
-                    "protocol=sctp (see /usr/share/doc/diskhb/peers.md)"},
+                    "protocol=sctp (see /usr/share/doc/diskhb/setup.md)"},
             true};
     }
     const bool is_used = !users.dlm_lockspaces.empty();
@@ -65,14 +65,14 @@ network_need dlm_need(const network_users& users) {
                  "{}: DLM uses TCP, and therefore only one Corosync link: while the network is "
                  "lost, everything that uses its lockspaces ({}{}) hangs; make peers = true work "
                  "on all nodes, or set protocol=sctp in /etc/dlm/dlm.conf, which some kernels need "
-                 "anyway if Corosync has more than one link (see /usr/share/doc/diskhb/peers.md)",
+                 "anyway if Corosync has more than one link (see /usr/share/doc/diskhb/setup.md)",
                  name, fmt::join(users.dlm_lockspaces, ", "), is_used ? "" : "none yet")}};
 }
 
 // Empty if `peers` covers DRBD.
 std::string drbd_remedy(const network_users& users) {
     if (!users.has_peers) {
-        return "make peers = true work on all nodes (see /usr/share/doc/diskhb/peers.md)";
+        return "make peers = true work on all nodes (see /usr/share/doc/diskhb/setup.md)";
     }
     if (!users.drbd_addresses_uncovered.empty()) {
         return fmt::format(

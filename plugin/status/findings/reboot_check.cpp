@@ -30,9 +30,10 @@ std::optional<finding> finding_for(const health::gap& gap, const setup_check_fac
             return other_volumes(fmt::format("link {}", gap.link),
                                  "put the file back, or run diskhb setup --apply");
         case vote_differs:
-            return other_volumes("the quorum disk",
-                                 "put the file back; diskhb setup --quorum=MODE changes the mode, "
-                                 "and /usr/share/doc/diskhb/storage.md says how to change volumes");
+            return other_volumes(
+                "the quorum disk",
+                "put the file back; diskhb setup --quorum=MODE changes the mode, "
+                "and /usr/share/doc/diskhb/quorum-disk.md says how to change volumes");
         case link_unwritten:
             return finding{
                 error,

@@ -248,15 +248,14 @@ class setup_checker {
             // every driver exposes its timeouts, and even a long timeout is only reported as
             // advice.
             add(severity::advice,
-                fmt::format(
-                    "{}; see /usr/share/doc/diskhb/suitable-storage.md for the timeouts to set",
-                    what));
+                fmt::format("{}; see /usr/share/doc/diskhb/storage.md for the timeouts to set",
+                            what));
         } else if (!worst->longest_ms || *worst->longest_ms > borne_ms) {
             add(severity::advice,
                 fmt::format(
                     "{}; link {} tolerates a stall of only {:.1f} s (knet_ping_timeout minus one "
                     "interval): after that the ring is down, and so is the cluster if the network "
-                    "is lost; see /usr/share/doc/diskhb/suitable-storage.md for shorter timeouts",
+                    "is lost; see /usr/share/doc/diskhb/storage.md for shorter timeouts",
                     what, volume.link, borne_ms / 1000.0));
         } else {
             add(severity::note, fmt::format("{}; link {} tolerates a stall of {:.1f} s", what,
@@ -281,7 +280,7 @@ class setup_checker {
                     fmt::format(
                         "{}: when all paths are lost, its I/O waits for {} before it fails; "
                         "set fast_io_fail_tmo for {} (see "
-                        "/usr/share/doc/diskhb/suitable-storage.md)",
+                        "/usr/share/doc/diskhb/storage.md)",
                         volume.volume,
                         path.last_path_ms ? fmt::format("{} s", *path.last_path_ms / 1000)
                                           : std::string("an unlimited time"),

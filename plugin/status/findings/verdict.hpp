@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The state of this node in one word, derived from its two connections to the other nodes: the
-// network and the volume. doc/admin/pacemaker.md, "The verdict", explains the rules. Pure
+// network and the volume. doc/design/reporting.md, "The verdict", explains the rules. Pure
 // functions; thread-safe.
 #pragma once
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The keys `peers`, `peer_addresses` and `peer_port` of a [[ring]], combined with the nodelist: the
 // addresses between which traffic uses the ring while their network does not work
-// (doc/admin/peers.md). Errors are thrown as setup_error(exit_config), with a one-line message.
+// (doc/design/traffic.md). Errors are thrown as setup_error(exit_config), with a one-line message.
 #pragma once
 
 #include <chrono>

@@ -26,7 +26,7 @@ format::shared_key key_to_seal_with(const std::string& file, const std::string& 
 inline std::string raw_key_text(const std::string& file) {
     return file +
            " is not a list of keys, so its whole content serves as the key; unless that is random, "
-           "change the key as in /usr/share/doc/diskhb/security.md";
+           "change the key as in /usr/share/doc/diskhb/operating.md";
 }
 
 // These write `file`, for root and the daemons' group, unless it exists. They throw setup_error.

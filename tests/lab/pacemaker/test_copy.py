@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Two sites whose copies are run by Pacemaker (ocf:diskhb:copy). The network is cut, a copy is
 killed or removed, the path to the other array hangs, and a copy runs as a single resource instead
-of a clone; in the long run, quorum is lost. Each case must end as doc/admin/pacemaker.md states.
+of a clone; in the long run, quorum is lost. Each case must end as doc/design/reporting.md states.
 """
 import glob
 import os

@@ -16,10 +16,10 @@ DAMAGE, LOST_MESSAGES = "damage", "lost messages"
 LOST_QUORUM, NO_QUORUM, STANDSTILL, THROWN_OUT = "lost quorum", "no quorum", "standstill", "thrown out"
 ACTS = (SLOW, NO_DAEMON, PARTIAL, FAULTY) = ("slow storage", "a quorum daemon dies or hangs", "partial network", "faulty network")
 LIMITS = {
-    "stands still": "quorum-disk.md: a frozen Corosync or diskhb-quorumd leaves the last report of quorum in place",
-    "sync phase": "quorum-disk.md: clients keep their last report of quorum until a sync phase ends; stale_quorum() bounds that time",
+    "stands still": "quorum.md: a frozen Corosync or diskhb-quorumd leaves the last report of quorum in place",
+    "sync phase": "quorum.md: clients keep their last report of quorum until a sync phase ends; stale_quorum() bounds that time",
     "no volume, no vote": "quorum-disk.md: with last-man-standing, or in place of two_node, a node needs the volume and its daemon",
-    "one fault at a time": "quorum-disk.md: with these, each further fault begins the wait for the vote again",
+    "one fault at a time": "limits.md: with these, each further fault begins the wait for the vote again",
     "wait_for_all": "diskhb-quorumd(8): with these and that key, a gap in the vote makes Corosync wait for all nodes",
     "ran last": "quorum-disk.md: the disk votes only for a partition with a node of the last quorate one",
     "two_node": "votequorum(5): with this key, each of two nodes is quorate by itself",
@@ -32,7 +32,7 @@ LIMITS = {
 }
 BACKOFF_S = 10
 LINK_UP_S = 5  # knet takes a repaired ring up after three pongs
-AVOIDED_S, AVOIDED_MOST_S = 30, 960  # faulty-network.md
+AVOIDED_S, AVOIDED_MOST_S = 30, 960  # path-choice.md
 STALE_SYNC_S = 2  # a loser answers no within a second of reading the winner's grant
 
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Changes the volumes node by node, as doc/admin/storage.md instructs the administrator.
+// Changes the volumes node by node, as doc/admin/quorum-disk.md instructs the administrator.
 #include <algorithm>
 #include <bit>
 #include <utility>

@@ -291,7 +291,7 @@ void world::start_with_others(const event& what) {
         return;
     }
     count(world_fault::volumes_differ);
-    // A limit (quorum-disk.md): no volume of a node that is off can record that this one ran last.
+    // A limit (quorum.md): no volume of a node that is off can record that this one ran last.
     if ((others & in_force_) == 0 &&
         std::ranges::any_of(machines_, [](const auto& each) { return !each->is_up(); })) {
         history_.excuse();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The rules of diskhb/doc/admin/pacemaker.md, "The verdict", and the lines that the resource agents
-// read.
+// The rules of diskhb/doc/design/reporting.md, "The verdict", and the lines that the resource
+// agents read.
 #include "plugin/status/findings/verdict.hpp"
 
 #include <fmt/format.h>
