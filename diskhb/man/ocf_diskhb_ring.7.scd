@@ -14,45 +14,38 @@ interval=5s timeout=20s++
 
 # DESCRIPTION
 
-Monitors a Corosync link that runs over a shared volume (diskhbd(8)), and the network. While it runs,
-diskhb-standby(8) sets node attributes that show whether this node reaches the others over the network and over the
-volume. Location rules can use them to place resources, and an alert can report a broken spare link
-before it is needed. Run it as a clone on all nodes.
+This agent shows Pacemaker whether a node reaches the others over the network, and over the _ring_, Corosync's link
+through a shared volume. *diskhb setup* creates it as a clone on all nodes. It only reports, so its start and stop do
+not affect the ring.
 
-The standby that *diskhb setup --standby* chooses needs this resource in the configuration, even a stopped one.
-Start, stop and recovery do not affect diskhbd or the ring. While the cluster runs
-on the ring alone, has no spare link, or a node reads later than *read_deadline_ms* of diskhb.toml(5) allows, the
-monitor returns 190 (degraded): Pacemaker shows this, and restarts nothing. After the fault, diskhb-standby(8) clears that result
-when Pacemaker is idle.
+While the cluster runs on the ring alone, has no spare link, or has a node that reads late, the monitor returns
+_degraded_. Pacemaker shows this, and restarts nothing.
 
-No action of the agent writes an attribute, and a stop always succeeds. A new attribute or result would interrupt Pacemaker, so both
-wait until it is idle; only lost storage and red health do not. A monitor that you run by hand tells the present state. A node keeps its attributes in a standby, and loses them
-after any other stop. During *diskhb drill*, the paths that it cuts count as working, so no attribute changes.
+If you have chosen *diskhb setup --standby*, keep this resource in the configuration. It may be stopped.
 
 # PARAMETERS
 
-Paths must be absolute. A change of _prefix_ restarts the agent. The other parameters take effect without a restart.
+Paths must be absolute. A change of _prefix_ restarts the agent. Make that change only while diskhb-standby(8) runs, or
+the old attributes stay.
 
 *interface* (all rings)
-	The network interface of the ring to monitor, as in diskhb.toml(5): at most 15 letters, digits, dots, hyphens and
-	underscores. Default: all rings of the node; one working ring is enough.
+	The network interface of the ring to monitor. By default, one working ring is enough.
 
 *prefix* (diskhb)
-	The prefix of the node attributes' names: a letter, then letters, digits, hyphens and underscores; at most 32.
+	The start of the attributes' names. It begins with a letter, and has up to 32 letters, digits, hyphens and
+	underscores.
 
 *dampen* (5s)
-	How long a changed attribute waits for further changes before Pacemaker acts on it: 0 to 3600s.
+	How long a changed attribute waits for further changes, 0 to 3600s.
 
 *health* (false)
-	Whether to also set _#health-PREFIX_: red if the node is isolated and has no quorum, otherwise yellow while the
-	resource is degraded, otherwise green. The cluster property _node-health-strategy_ determines the consequences.
-	Set the meta attribute *allow-unhealthy-nodes=true* on the clone. Without it, Pacemaker stops the agent on a node
-	that its health bans; the attribute is then deleted, and all resources start and stop there in a loop.
-	A change to false deletes the attribute.
+	Whether to set _#health-PREFIX_, on which _node-health-strategy_ acts. It is red on an isolated node without quorum,
+	yellow while the resource is degraded, and otherwise green. First set the meta attribute
+	*allow-unhealthy-nodes=true* on the clone, or all resources start and stop in a loop on an unhealthy node.
 
 *follow* (false)
-	Does not turn the standby or the fencing off; the key *services* in diskhb.toml(5) does. *diskhb setup* sets this
-	parameter, and reads it only when it adds that key: if you have set it to false, the key becomes "stay".
+	Turns nothing on or off. *diskhb setup* reads it only when it adds the key *services* to diskhb.toml(5). If you have
+	set it to false, that key becomes "stay".
 
 *socket* (/run/diskhb/diskhbd.sock)
 	The control socket of diskhbd.
@@ -62,43 +55,63 @@ Paths must be absolute. A change of _prefix_ restarts the agent. The other param
 
 # ATTRIBUTES
 
+diskhb-standby(8) writes these while the resource is started. A change would interrupt Pacemaker, so most changes wait
+until Pacemaker is idle. A node that has just started has no attributes yet, and a drill changes none.
+
 *diskhb-verdict*
-	_ok_, _network-lost_, _storage-lost_, _isolated_, _maintenance_ or _unknown_; *diskhb verdict* prints the same with its reason.
-	Maintenance does not set diskhb-storage or diskhb-spare to 0, and does not degrade the resource.
+	The state of this node in one word: _ok_, _network-lost_, _storage-lost_, _isolated_ if it has lost both,
+	_maintenance_, or _unknown_ if diskhbd hangs. The network counts as lost if the node reaches more than half of the
+	others only over the volume. _/usr/share/doc/diskhb/reporting.md_ has the exact rules.
 
 *diskhb-storage*
-	1 if a ring works here: this node reads and writes the volume.
+	1 if this node reads and writes the volume. Maintenance does not set it to 0.
 
 *diskhb-network*
 	1 if this node has the network.
 
 *diskhb-cut-off*
-	1 if this node has lost its network, and another is better off; see _services.md_ of the documentation. Unset counts as 0.
-	It has no _dampen_. The value 1 is set even while the agent is stopped, and at once if a rule names it.
+	1 if this node has lost its network, and another node is better off. Unset counts as 0. It has no _dampen_, and the
+	value 1 is set even while the agent is stopped.
 
 *diskhb-on-ring*
-	1 if this node reaches at least one node over the ring only.
+	1 if this node reaches some node only over the ring.
 
 *diskhb-spare*
-	1 if all nodes on the network are also reached over the ring, so that it would carry the cluster.
+	1 if the ring would carry the cluster. Maintenance does not set it to 0.
 
 *diskhb-peers*
-	Number of nodes that are heard over the volume.
+	The number of nodes that are heard over the volume.
 
 *diskhb-late*
-	Number of these nodes that read this node's writes later than *read_deadline_ms* allows; 0 without that key.
+	The number of nodes that read later than *read_deadline_ms* of diskhb.toml(5) allows.
 
 *diskhb-latency-us*
-	Latency of one write and one read of the volume, rounded up to 1, 2 or 5 times a power of ten. It changes only
-	by two such steps or more, so it may be off by a factor of 2.5. 0 if it is not known.
+	The rough latency of one write and one read of the volume, or 0 if it is not known.
+
+# EXIT STATUS
+
+[[ *0*, *190*
+:< The resource is healthy, or degraded.
+|  *1*
+:  Corosync does not answer, or a started resource fails a probe.
+|  *2*
+:  This node has no such ring, or its configuration cannot be read.
+|  *4*
+:  The agent may not use the control socket.
+|  *5*
+:  The package diskhb is missing.
+|  *6*
+:  A parameter is out of its range.
+|  *7*
+:  The resource is not started.
 
 # EXAMPLES
 
-Keep a service away from a node that has lost its storage, while a better node is available:
+Prefer the nodes that have their storage:
 
-	pcs constraint location database rule score=100000 diskhb-storage eq 1
-
-pcs 0.12 prints a harmless deprecation warning for this form, which pcs 0.11 requires.
+```
+pcs constraint location database rule score=100000 diskhb-storage eq 1
+```
 
 Publish the health of each node:
 
@@ -107,14 +120,6 @@ pcs resource meta diskhb-ring-clone allow-unhealthy-nodes=true
 pcs resource update diskhb-ring health=true
 ```
 
-or
-
-```
-crm resource meta diskhb-ring-clone set allow-unhealthy-nodes true
-crm resource param diskhb-ring set health true
-```
-
 # SEE ALSO
 
-ocf_diskhb_quorum(7), ocf_diskhb_copy(7), diskhb-standby(8), diskhb-alert(8), diskhb(8), diskhbd(8), attrd_updater(8), pcs(8), crm(8);
-_/usr/share/doc/diskhb/pacemaker.md_ for the rules of the verdict and all exit codes
+diskhb(8), diskhb-standby(8), diskhb-alert(8), ocf_diskhb_quorum(7), ocf_diskhb_copy(7), pcs(8), crm(8)
