@@ -2,7 +2,7 @@ diskhb-alert(8)
 
 # NAME
 
-diskhb-alert - Pacemaker alert agent for rings and quorum devices of diskhb
+diskhb-alert - Pacemaker alert agent for diskhb
 
 # SYNOPSIS
 
@@ -14,62 +14,47 @@ diskhb-alert - Pacemaker alert agent for rings and quorum devices of diskhb
 
 # DESCRIPTION
 
-Pacemaker calls an alert agent for changes of node attributes only if the alert selects them, as above. Without a
-selection it calls the agent only for other events. pcs has no option for a selection. *diskhb-alert* handles changes of
-the node attributes that ocf_diskhb_ring(7), ocf_diskhb_quorum(7) and ocf_diskhb_copy(7) have. It reports each alarm and its end in
-one sentence to the journal of the node on which Pacemaker calls it, with a stable MESSAGE_ID, and to the recipient.
+*diskhb-alert* turns the node attributes of diskhb's resource agents into alarms. It reports each alarm and its end in
+one sentence, to the journal and to an optional recipient.
 
-A good value with no alarm before it, as at the start of a node, is not reported, and neither is an alarm that Pacemaker repeats. The agent remembers alarms in private node
-attributes whose names begin with _diskhb-alarm-_. These stay out of the CIB, and end when the whole cluster stops.
+Pacemaker calls the agent for attributes only if the alert selects them. pcs has no option for that, so it needs the
+command cibadmin above.
 
-# RECIPIENTS
-
-A program (an absolute path of an executable file)
-	Is called with three arguments: the event, the node, the sentence.
-
-Any other absolute path
-	A file, to which a line is appended. Pacemaker runs alert agents as the user hacluster, which needs write
-	access.
-
-Without a recipient, events go only to the journal.
+The _RECIPIENT_ is an absolute path. If it is a program, the agent calls it with the event, the node and the sentence as
+arguments. Otherwise the agent appends a line to that file, to which the user hacluster must be able to write.
 
 # OPTIONS
 
-Set as instance attributes of the alert (_pcs alert create ... options_):
-
-*diskhb_prefix* (diskhb)
-	The *prefix* of the ring agent.
-
-*diskhb_quorum_prefix* (diskhb-quorum)
-	The *prefix* of the quorum agent.
-
-*diskhb_copy_prefix* (diskhb-copy)
-	The *prefix* of the copy agent.
+If you have changed the *prefix* of the agent ring, quorum or copy, set the matching instance attribute of the alert:
+*diskhb_prefix* (default: diskhb), *diskhb_quorum_prefix* (diskhb-quorum) or *diskhb_copy_prefix* (diskhb-copy).
 
 # EVENTS
 
+The second event of each pair is the end of the first.
+
 *network-lost*, *network-back*
-	The node reaches other nodes over the volume but not over the network; it reaches them over the network again.
+	The node reaches other nodes over the volume, but not over the network.
 
 *on-ring*, *off-ring*
-	The node reaches some nodes over the ring only; this is no longer so.
+	The node reaches some nodes only over the ring.
 
 *spare-lost*, *spare-back*
-	The ring would not carry the cluster if the network failed now; it would again.
+	The ring would not carry the cluster if the network failed now.
 
 *deadline-breached*, *deadline-kept*
-	Other nodes read this node's writes later than *read_deadline_ms* allows; all read them in time again.
+	Other nodes read this node's writes later than *read_deadline_ms* allows.
 
 *isolated*
-	A node reaches no other node.
+	The node reaches no other node.
 
 *quorum-degraded*, *quorum-well*
-	The quorum device does not work on a node; it works again.
+	The quorum disk does not work on the node.
 
 *copy-lost*, *copy-back*
-	A node's writes are not replicated to the other site in time; they are again.
+	The node's writes are not copied to the other site in time.
 
 # SEE ALSO
 
-ocf_diskhb_ring(7), ocf_diskhb_quorum(7), pcs(8), crm(8), journalctl(1);
-_/usr/share/doc/diskhb/messages.md_ for the table of MESSAGE_IDs
+ocf_diskhb_ring(7), ocf_diskhb_quorum(7), ocf_diskhb_copy(7), pcs(8), crm(8)
+
+_/usr/share/doc/diskhb/messages.md_ lists the MESSAGE_ID of each event.
