@@ -202,7 +202,7 @@ The command exits with 0 if the cluster is protected, and otherwise with 1.
 	Only checks that nothing needs the ring now. Exits with 10 unless all nodes are members, reach each other over a
 	network, and send no other traffic over the ring.
 
-With *--json*, the member _safe_ is true if no finding is an error or unknown. The output also has the _state_ and the
+With *--json*, the member _safe_ is true if the cluster is protected. The output also has the _state_ and the
 _reason_ of *status*.
 
 ## diskhb history
