@@ -132,8 +132,8 @@ set(CPACK_COMPONENT_DISKHB_DESCRIPTION "Corosync links and a quorum device over 
 diskhb gives an unmodified Corosync a second knet link that runs through
 buffers on a shared block volume. When the network fails, all cluster
 traffic goes over the volume until the network is back, and the cluster keeps
-its members. A node that has lost the network of its clients gives up its
-services, and is fenced if they do not stop in time. A quorum device on shared
+its members. If clients can no longer reach a node, diskhb closes that link,
+and the cluster fails over as it does without diskhb. A quorum device on shared
 volumes decides which partition of a split cluster stays quorate.
 
 Between two sites that share no disk, diskhb can replicate the volumes
