@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // A request by which a node asks a peer to copy the peer's writes immediately, and the peer's
-// reply. Each message is one JSON object, sent over the ring and via UDP (diskhbd(8), "REQUESTS OF
-// OTHER NODES"). Received messages are untrusted. Performs no I/O; not thread-safe.
+// reply. Each message is one JSON object, sent over the ring and via UDP (daemons.md, "Requests of
+// other nodes"). Received messages are untrusted. Performs no I/O; not thread-safe.
 #pragma once
 
 #include <algorithm>

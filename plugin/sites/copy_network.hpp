@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // UDP messages between the daemons of two nodes, using their addresses on Corosync's link 0
-// (diskhbd(8), "REQUESTS OF OTHER NODES"). Ignores messages that do not come from the address of
+// (daemons.md, "Requests of other nodes"). Ignores messages that do not come from the address of
 // the node that they name as the sender. Runs on the thread of its io_context and never blocks it.
 #pragma once
 
