@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# For RHEL 9 and 10, SLES 16 and Fedora; diskhb/doc/admin/packages.md says what is tested.
+# For RHEL 9 and 10, SLES 16 and Fedora; diskhb/doc/design/hacking.md says what is tested.
 # ha-configs/build-packages builds it. It uses only macros of rpm itself, so that tests/admin/rpm
 # runs the same scriptlets as these systems.
 
@@ -85,8 +85,8 @@ Suggests:       openssh-clients
 diskhb gives an unmodified Corosync a second knet link that runs through
 buffers on a shared block volume. When the network fails, all cluster
 traffic goes over the volume until the network is back, and the cluster keeps
-its members. A node that has lost the network of its clients gives up its
-services, and is fenced if they do not stop in time. A quorum device on shared
+its members. If clients can no longer reach a node, diskhb closes that link,
+and the cluster fails over as it does without diskhb. A quorum device on shared
 volumes decides which partition of a split cluster stays quorate.
 
 %package resource-agents
