@@ -10,7 +10,7 @@ import time
 import report
 from service_lab import ServiceLab
 
-STAND_IN = "lab-unit"  # polls where systemd would not
+STAND_IN = "systemctl supervise"  # polls where systemd would not
 
 
 def _totals(lab):

@@ -6,7 +6,7 @@ import os
 import re
 import xml.etree.ElementTree as xml
 
-import standby_unit
+import systemd
 from lab import SOURCE
 from sandbox import wait_until
 
@@ -96,12 +96,12 @@ class Pacemaker:
                 file.write(agent)
                 os.fchmod(file.fileno(), 0o755)
             if self.lab.ring:
-                standby_unit.install(node)
+                systemd.install_standby(node)
 
     def start_on(self, node):
         words = [f"{key}={value}" for key, value in self.environment.items()]
         node.start_process("pacemakerd", ["env", *words, "pacemakerd", "-f"])
-        standby_unit.start(node)
+        systemd.start_standby(node)
 
     def any_node(self):
         """A node for queries."""

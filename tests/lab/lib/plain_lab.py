@@ -6,7 +6,7 @@ import signal
 
 import config
 import shells
-import standby_unit
+import systemd
 from lab import SOURCE, Lab
 from sandbox import is_running, wait_until
 
@@ -124,7 +124,7 @@ def install_programs(lab, has_pacemaker=False):
     shells.prepare(lab, stand_ins=("systemctl",))
     if has_pacemaker and not lab.has_earlier_daemons:
         for node in lab.nodes:
-            standby_unit.install(node)
+            systemd.install_standby(node)
 
 
 def diskhb(node, *words):

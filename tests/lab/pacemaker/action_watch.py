@@ -8,7 +8,7 @@ import socket
 import threading
 
 import config
-import standby_unit
+import systemd
 from lab import SOURCE
 from sandbox import LabError, wait_until
 
@@ -34,8 +34,7 @@ class ActionWatch:
                 print(f"    {self.node.name}: <{fields['PRIORITY']}> {fields['MESSAGE']}", flush=True)
 
     def follow_unit(self):
-        """Restarts the unit, which then takes its log for the journal."""
-        self.node.run(["sh", "-ec", f"JOURNAL_STREAM=$(stat -c %d:%i {standby_unit.LOG}) lab-unit restart"])
+        systemd.follow_standby(self.node)
 
     def texts(self, event):
         """With None, those without an id."""

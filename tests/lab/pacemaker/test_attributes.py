@@ -8,7 +8,7 @@ import socket
 import threading
 import time
 
-import standby_unit
+import systemd
 from pacemaker import LOG, Pacemaker
 from sandbox import wait_until
 from scenario import run
@@ -36,7 +36,7 @@ class Journal:
         self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.socket.bind(node.holder.path("/run/systemd/journal/socket"))
         threading.Thread(target=self._receive, daemon=True).start()
-        node.run(["sh", "-c", f"JOURNAL_STREAM=$(stat -c %d:%i {standby_unit.LOG}) lab-unit restart"])
+        systemd.follow_standby(node)
 
     def _receive(self):
         while True:
@@ -131,7 +131,7 @@ class Story:
         self.first.run(["mkdir", "/run/tools"])
         for tool in tools:
             self.first.run(["sh", "-ec", 'printf %s "$0" >"$1"; chmod 755 "$1"', HANGS, f"/run/tools/{tool}"])
-        self.first.run(["sh", "-c", "PATH=/run/tools:$PATH lab-unit restart"])
+        systemd.restart_standby(self.first, "PATH=/run/tools:$PATH")
         self.lab.cut("all")
         time.sleep(DAMPEN_S + 4)
         self.lab.heal("all")
@@ -145,7 +145,7 @@ class Story:
                 switches.append(int(re.search(r"^voluntary_ctxt_switches:\s+(\d+)", status.read(), re.MULTILINE)[1]))
             time.sleep(1.5)
         self.report.check(len(set(switches)) == len(switches), f"the unit has waited for a tool: {switches}")
-        self.first.run(["lab-unit", "restart"])
+        systemd.restart_standby(self.first)
 
     def end(self):
         self.report.step("the clone is stopped")

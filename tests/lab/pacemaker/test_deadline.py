@@ -15,7 +15,7 @@ import signal
 import sys
 import time
 
-import standby_unit
+import systemd
 from action_watch import ActionWatch, boot_fenced
 from lab import SOURCE
 from sandbox import wait_until
@@ -58,15 +58,15 @@ def crash(lab, report):
     def stall(node):
         """Its unit misses the moment between the standby and the repair."""
         time.sleep(5)
-        os.kill(*standby_unit.pids(lab, node), signal.SIGSTOP)
+        os.kill(*systemd.standby_pids(lab, node), signal.SIGSTOP)
 
     home, other, began = cut_slow_node(lab, ("stop_s", 200), stall, stonith_action="off")
     lab.heal()
     time.sleep(1)
-    os.kill(*standby_unit.pids(lab, other), signal.SIGCONT)
+    os.kill(*systemd.standby_pids(lab, other), signal.SIGCONT)
     time.sleep(5)
     for node in lab.nodes:
-        os.kill(*standby_unit.pids(lab, node), signal.SIGKILL)
+        os.kill(*systemd.standby_pids(lab, node), signal.SIGKILL)
     wait_until(lambda: other.log_text(REQUESTS), 40, "the fencing")
     took_s = time.monotonic() - began
     report.measured("seconds from the standby to the fence device", f"{took_s:.1f}")
@@ -81,11 +81,11 @@ def failing(lab, report):
     home, other, _ = cut_slow_node(lab, ("needs", lab.gateway), stonith_timeout="2s", stonith_max_attempts="2")
 
     def failures():
-        return other.log_text(standby_unit.LOG).count(f"the STONITH of {home.name} has failed")
+        return other.log_text(systemd.STANDBY_LOG).count(f"the STONITH of {home.name} has failed")
 
     wait_until(lambda: failures() == 2, DEADLINE_S + 30, "two requests to time out", 0.5)
     time.sleep(10)
-    report.check(other.log_text(standby_unit.LOG).count("asking for STONITH") == 2, "stonith-max-attempts was not obeyed")
+    report.check(other.log_text(systemd.STANDBY_LOG).count("asking for STONITH") == 2, "stonith-max-attempts was not obeyed")
     report.check(set(other.log_text(REQUESTS).split()) == {"reboot"}, f"the device was asked for {other.log_text(REQUESTS)}")
     lab.heal()
     wait_until(lambda: lab.active() is other and lab.is_served(), 20, "the address to move after the repair")
@@ -171,7 +171,7 @@ def told(lab, report):
             watch.follow_unit()
             wait_until(lambda watch=watch: "diskhbd answers" in watch.texts(None), 20, "the unit")
             watch.node.run(["sh", "-c", r"""printf '[process]\nlog_level = "debug"\n' >>/etc/diskhb/diskhb.toml"""])
-            os.kill(*standby_unit.pids(lab, watch.node), signal.SIGHUP)
+            os.kill(*systemd.standby_pids(lab, watch.node), signal.SIGHUP)
 
     home, other, _ = cut_slow_node(lab, ("stop_s", 200), before_cut=follow_units)
     for watch in watches.values():
@@ -190,7 +190,7 @@ def told(lab, report):
     reasons = f"reasons for {home.name}: emptying cut_off, standby still_emptying, deadline runs, fencing overdue"
     report.check(there.texts(None).count(reasons) == 1, "the reload has not brought the reasons of the fencing")
     before = [each["id"] for each in there.episodes("fencing")]
-    os.kill(*standby_unit.pids(lab, other), signal.SIGKILL)
+    os.kill(*systemd.standby_pids(lab, other), signal.SIGKILL)
     for node in lab.nodes:
         node.run(["rm", "/run/slow"])
     expect_failover(lab, report, home, other)

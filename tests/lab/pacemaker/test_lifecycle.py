@@ -7,7 +7,7 @@ import contextlib
 import re
 
 import shells
-import standby_unit
+import systemd
 from maintenance import has_open, turn
 from pacemaker import LOG, Pacemaker
 from procedure import move_steps
@@ -100,7 +100,7 @@ def body(lab, report):
     pacemaker.start()
     shells.prepare(lab)
     for node in lab.nodes:
-        standby_unit.install(node)
+        systemd.install_standby(node)
     pacemaker.configure('primitive fence stonith:fence_lab params pcmk_host_list="n1 n2"')
     new = Volume(lab, "nbd", lab.volume.size_bytes, "new")
     new.create()

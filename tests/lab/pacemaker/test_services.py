@@ -13,7 +13,7 @@ import signal
 import sys
 import time
 
-import standby_unit
+import systemd
 from fault_lab import ECHO_STREAM
 from plain_lab import diskhb
 from sandbox import wait_until
@@ -112,9 +112,9 @@ def bounce(lab, report):
 def crash_all(lab, nodes):
     for node in nodes:
         for _ in range(2):
-            os.kill(*standby_unit.pids(lab, node), signal.SIGKILL)
+            os.kill(*systemd.standby_pids(lab, node), signal.SIGKILL)
             time.sleep(1)
-            wait_until(lambda node=node: standby_unit.pids(lab, node), 20, "a new process of the unit", 0.5)
+            wait_until(lambda node=node: systemd.standby_pids(lab, node), 20, "a new process of the unit", 0.5)
         lab.kill(node, "watch --serve|sbin/diskhbd")
         wait_until(lambda node=node: "diskhbd.sock" not in node.run(["ss", "-Hlx"]).stdout, 10, "its last thread, as systemd does")
         node.run(["sh", "-c", "rm /run/diskhbd.pid /run/diskhb-watch.pid; systemctl start diskhbd diskhb-watch"])

@@ -12,7 +12,7 @@ import subprocess
 import sys
 import time
 
-import standby_unit
+import systemd
 from fault_lab import UPGRADE_BUILD
 from installed import LUN
 from lab import SOURCE
@@ -27,7 +27,7 @@ INSTALL = """cp --remove-destination {0} /usr/sbin/diskhb; cp --remove-destinati
 install {2}/ring /usr/lib/ocf/resource.d/diskhb/; install {3}/diskhb-agent.sh /usr/lib/ocf/lib/diskhb/
 systemctl try-restart diskhbd; systemctl try-restart diskhb-watch"""
 OLD = INSTALL.format(*(f"{EARLIER}/{path}" for path in ("sbin/diskhb", "sbin/diskhbd", "lib/ocf/resource.d/diskhb", "lib/ocf/lib/diskhb")))
-OLD += f"; rm -f {standby_unit.PROGRAM}"  # the old package does not stop the unit
+OLD += f"; rm -f {systemd.STANDBY}"  # the old package does not stop the unit
 SPREAD_S = 0.5  # between two cuts with one version
 DELETE_KEY = "sed -i '/^services/d' /etc/diskhb/diskhb.toml"
 
@@ -59,7 +59,7 @@ def repair(lab):
 
 
 def has_keeper(lab):
-    return any(standby_unit.pids(lab, node) for node in lab.nodes)
+    return any(systemd.standby_pids(lab, node) for node in lab.nodes)
 
 
 def go_back_carelessly(lab, report):
@@ -92,7 +92,7 @@ def go_back(lab, report):
 
 def install_new(lab):
     new = INSTALL.format(lab.binary("bin/diskhb"), lab.binary("bin/diskhbd"), *[f"{SOURCE}/resource-agents"] * 2)
-    return f"{new}; cp --remove-destination {lab.binary('bin/diskhb-standby')} {standby_unit.PROGRAM}; systemctl restart diskhb-standby"
+    return f"{new}; cp --remove-destination {lab.binary('bin/diskhb-standby')} {systemd.STANDBY}; systemctl restart diskhb-standby"
 
 
 def set_up_old(lab, report, then=":"):
@@ -137,7 +137,7 @@ def from_keeper(lab, report):
 
 def from_standby(lab, report):
     first, second = lab.active(), lab.passive()
-    set_up_old(lab, report, f"cp {EARLIER}/libexec/diskhb/diskhb-standby {standby_unit.PROGRAM}; systemctl start diskhb-standby")
+    set_up_old(lab, report, f"cp {EARLIER}/libexec/diskhb/diskhb-standby {systemd.STANDBY}; systemctl start diskhb-standby")
     _, control_s = pull(lab, report, "with 0.5.0")
     repair(lab)
     second.run(["sh", "-ec", install_new(lab)])

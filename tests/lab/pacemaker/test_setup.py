@@ -13,7 +13,7 @@ import time
 
 import config
 import shells
-import standby_unit
+import systemd
 from pacemaker import Pacemaker
 from plain_lab import PlainLab, add_shim
 from sandbox import LabError, wait_until
@@ -81,12 +81,12 @@ def impossible_without_shim(administrator):
     shim = "/etc/systemd/system/corosync-qdevice.service"
     first.run(["mv", shim, "/run/"])
     administrator.fails(first, ["pcs", "cluster", "start"], "corosync-qdevice")
-    administrator.report.check(shells.started(first) == ["corosync"],
-                               f"without the shim pcs starts {shells.started(first)}")
+    administrator.report.check(systemd.started(first) == ["corosync"],
+                               f"without the shim pcs starts {systemd.started(first)}")
     first.run(["mv", "/run/corosync-qdevice.service", shim])
     first.run(["pcs", "cluster", "start"], timeout_s=300)
-    administrator.report.check(shells.started(first)[1:] == ["corosync", "pacemaker"],
-                               f"with the shim pcs starts {shells.started(first)[1:]}")
+    administrator.report.check(systemd.started(first)[1:] == ["corosync", "pacemaker"],
+                               f"with the shim pcs starts {systemd.started(first)[1:]}")
 
 
 def impossible_with_crmsh(administrator):
@@ -153,7 +153,7 @@ def body(lab, report):
     pacemaker.start()
     shells.prepare(lab)
     for node in lab.nodes:
-        standby_unit.install(node)
+        systemd.install_standby(node)
     pacemaker.configure("property stonith-enabled=true stonith-timeout=10s",
                         "primitive fence stonith:fence_lab params pcmk_host_check=static-list"
                         f' pcmk_host_list="{" ".join(node.name for node in lab.nodes)}"')

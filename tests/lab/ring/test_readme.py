@@ -14,6 +14,7 @@ from lab import SOURCE
 from sandbox import wait_until
 from scenario import cut_for, detection_ms, only_timers_are_short, run, settle, wait_link
 from stream import Stream
+from systemd import settings
 
 # Commands that other tests run.
 ELSEWHERE = (
@@ -103,8 +104,7 @@ class Administrator:
 
     def start_unit(self, node, unit):
         """Starts a daemon like the example unit, and waits until it works."""
-        with open(os.path.join(SOURCE, f"ha-configs/units/{unit}.service"), encoding="utf-8") as file:
-            command = re.search(r"^ExecStart=(.*)$", file.read(), re.MULTILINE).group(1)
+        command = settings(unit)["ExecStart"]
         argv = command.replace("/usr/sbin", f"{self.prefix}/sbin").split()
         argv = [word for word in argv if not word.startswith("$")]
         node.start_process(unit, argv)

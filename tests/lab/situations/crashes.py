@@ -7,6 +7,7 @@ import time
 
 from sandbox import LabError, is_running, wait_until
 from situation import DAEMONS
+from systemd import has_failed
 
 RESTART_S = 1  # RestartSec of all these units
 # SuccessExitStatus of pacemaker.service, which has Restart=on-failure. corosync.service has no Restart.
@@ -54,17 +55,11 @@ def crash(lab, node):
         time.sleep(HELD_S if held else 0)
 
 
-def _has_failed(node, unit):
-    """A stop removes the file."""
-    pid = node.log_text(f"/run/{unit}.pid").strip()
-    return bool(pid) and not is_running(int(pid))
-
-
 def _restart_failed_units(lab, node):
     with lab.locks[node.name]:
         if node.name not in lab.running:
             return
-        holder, ours = node.holder, [unit for unit in OUR_UNITS if _has_failed(node, unit)]
+        holder, ours = node.holder, [unit for unit in OUR_UNITS if has_failed(node, unit)]
         is_pacemaker_due = "pacemakerd" in node.pids and not node.is_up("pacemakerd") and node.exit_code("pacemakerd") not in STAYS_DOWN
     if not ours and not is_pacemaker_due:
         return

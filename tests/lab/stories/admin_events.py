@@ -7,9 +7,9 @@ import signal
 from installed import LUN
 from procedure import TIE_BREAKER, setup_words
 from process_events import restart_units
+from stage import DISKHB, until
 from story import after_set_up
 from story_lab import REFERENCE
-from units import DISKHB, until
 from volume_sets import write_volumes
 
 KERNEL = "nft list tables | grep -vx 'table inet hardened'; ip -o link | grep -o 'dhb[0-9a-z]*'; for v in -4 -6; do ip $v rule | grep -v 'lookup \\(local\\|main\\|default\\)$'; ip $v route show table all proto 216; done"

@@ -23,10 +23,9 @@ from lab import BASE
 from overload import Overload
 from record import OPEN
 from sandbox import LabError, marked_pids
-from stage import Scene, Stage
+from stage import Scene, Stage, supervise
 from story import PLANNED
 from story_lab import REFERENCE, StoryLab
-from units import supervise
 
 EVENTS = {**network_events.EVENTS, **volume_events.EVENTS, **process_events.EVENTS, **admin_events.EVENTS}
 LOOK_S = 0.5

@@ -6,8 +6,9 @@ import sys
 import time
 
 from sandbox import process_state
+from stage import until
 from story import UNITS
-from units import STOP_S, until
+from systemd import STOP_S
 from volume_events import abort_requests
 
 # What a node forgets when it boots.

@@ -8,13 +8,101 @@ import signal
 import tempfile
 import time
 
+import systemd
 from plain_lab import PATH
 from record import Record
 from story_lab import DEVICE
-from units import STREAM, Host, until
 
+TICK_S = 0.05
+DISKHB = ("diskhbd", "diskhb-quorumd", "diskhb-watch")
+STREAM = "stream"
 LOADS = {False: ["--rate", "3", "--size", "1400"], True: ["--rate", "50", "--size", "4000", "--window", "250"]}
 COLUMNS = ("network", "ring", "volume", "vote")
+
+
+async def until(predicate, timeout_s):
+    """Waits until predicate() is true; returns whether it is."""
+    deadline = time.monotonic() + timeout_s
+    while not predicate() and time.monotonic() < deadline:
+        await asyncio.sleep(TICK_S)
+    return bool(predicate())
+
+
+class RecordedUnit(systemd.Unit):
+    """Each time in which a program does not run is a fault in the record. Corosync is not restarted."""
+
+    def __init__(self, host, name):
+        keys = systemd.settings(name) if name in DISKHB else {"Restart": "always"} if name == STREAM else {}
+        super().__init__(host.node, name, keys, host.freezes)
+        self.host, self.lives, self.fault = host, 0, None
+
+    def is_wanted(self):
+        return super().is_wanted() if self.name in DISKHB else self.node.id in self.host.lab.shape["nodes"]
+
+    def is_ready(self):
+        """The order of the units: After=."""
+        if self.name in ("diskhbd", "corosync"):
+            return True
+        corosync = self.host.units["corosync"]
+        if not corosync.child or corosync.ending_at:
+            return False
+        with open(f"/proc/{self.node.holder.pid}/net/unix", encoding="utf-8", errors="replace") as file:
+            return "@votequorum" in file.read()
+
+    def spawn(self):
+        self.lives += 1
+        if self.name == STREAM:
+            argv, log = self.host.stream_argv, f"stream-{self.lives}"
+            self.host.record.add_stream(self.node, log, argv)
+        else:
+            argv = {"corosync": ["corosync", "-f"], "diskhb-watch": [self.node.program("bin/diskhb"), "watch", "--serve"]}.get(self.name)
+            argv, log = self.node.as_shipped(self.name, argv or [self.node.program(f"bin/{self.name}"), "--config", "/etc/diskhb/diskhb.toml"]), self.name
+        with open(self.node.holder.path(f"/var/log/{log}.log"), "ab") as file:
+            self.child = self.node.popen(argv, stdout=file, stderr=file)
+        if self.name in DISKHB:
+            with open(self.node.holder.path(f"/run/{self.name}.pid"), "w", encoding="ascii") as file:
+                file.write(str(self.child.pid))
+        elif self.name == "corosync":
+            for name in ("diskhbd", "diskhb-quorumd"):  # WantedBy
+                self.host.units[name].start()
+
+    def note(self):
+        """Keeps the record up to date."""
+        how = None if self.name == STREAM or not self.is_wanted() else "down" if not self.child or self.ending_at else "frozen" if self.freezes else None
+        if how != (self.fault and self.fault["how"]):
+            if self.fault:
+                self.host.record.end(self.fault)
+            self.fault = how and self.host.record.begin(self.name, [self.node.id], how)
+
+    def note_exit(self, code):
+        if self.name != STREAM:
+            self.host.record.add_exit(self.node.id, self.name, code)
+
+
+class Host:
+    """The units of one node."""
+
+    def __init__(self, lab, node, record):
+        self.lab, self.node, self.record = lab, node, record
+        self.freezes = set()  # events that have frozen the whole node
+        self.units = {name: RecordedUnit(self, name) for name in ("diskhbd", "corosync", "diskhb-quorumd", "diskhb-watch", STREAM)}
+        self.stream_argv = []
+        self.commands = []  # of the administrator
+        systemd.supervise(node)
+
+    def enable(self):
+        """Enables the daemons that the cluster's files name."""
+        names = [name for name in DISKHB if self.lab.shape["disk" if name == "diskhb-quorumd" else "rings"]]
+        if names:
+            self.node.run(["sh", "-ec", 'systemctl enable "$@"; for name; do : >/run/$name.wanted; done', "sh", *names])
+
+
+async def supervise(hosts):
+    while True:
+        for host in hosts:
+            for unit in host.units.values():
+                unit.step(time.monotonic())
+        await asyncio.sleep(TICK_S)
 
 
 class Scene:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The lab for the cluster of a story: its networks, volumes, programs and files. units.py starts the daemons."""
+"""The lab for the cluster of a story: its networks, volumes, programs and files. stage.py starts the daemons."""
 import glob
 import os
 
