@@ -1,15 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The power of the nodes: the fence device switches a node off, and it boots a little later. Fabric fencing leaves it running."""
+"""The power of the nodes: a fence agent leaves its request in a folder, and waits until the lab has carried it out."""
 import os
 import pathlib
 import threading
 import time
+import traceback
 from dataclasses import dataclass
 
-from situation import DATABASES
-
 SWITCH_S = 0.5
-OFF_S = 10
 # For so long, a request waits for that of a node which is to win the race.
 YIELD_S = 10
 TICK_S = 0.05
@@ -58,6 +56,7 @@ class Power:
             while not self._is_over.wait(TICK_S):
                 step()
         except Exception as error:
+            traceback.print_exc()
             self.failure = error
 
     def _read_requests(self):
@@ -83,11 +82,7 @@ class Power:
         time.sleep(SWITCH_S)
         self._read_requests()
         asked_at = {node.name: self._asked_at.get(node.name, time.time()) for node in self.lab.nodes}
-        if self.lab.situation.stonith != "fabric":
-            self.lab.switch_off(victim)
-            # A former primary must not return before an administrator has rebuilt it.
-            if was_running and self.lab.situation.services not in DATABASES:
-                self.switch_on(victim, OFF_S)
+        self.lab.fence(victim, was_running)
         self.fencings.append(Fencing(victim.name, was_running, asked_at))
         self.favourite, self._asked_at = None, {}
 

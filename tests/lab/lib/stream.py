@@ -5,8 +5,14 @@ import signal
 import subprocess
 import threading
 import time
+from itertools import pairwise
 
 from sandbox import LabError, wait_until
+
+
+def gaps(times, since, until):
+    """The times without a delivery as (begin, end), cut to the time from `since` to `until`."""
+    return list(pairwise([since, *(at for at in times if since < at < until), until]))
 
 
 class Stream:

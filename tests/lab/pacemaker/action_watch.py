@@ -7,7 +7,6 @@ import re
 import socket
 import threading
 
-import config
 import systemd
 from lab import SOURCE
 from sandbox import LabError, wait_until
@@ -61,9 +60,6 @@ class ActionWatch:
 
 def boot_fenced(lab, node, after_start):
     """Starts a node that ServiceLab has switched off."""
-    node.run(["sh", "-ec", f"""rm -rf /run/*.pid /run/diskhb/* /run/diskhb-standby /run/resource-agents/*; ip link delete dhb0 || true
-        ip address add {config.network_address(node.id)}/24 dev eth0; ip route add default via {lab.gateway}"""])
-    node.kill()
     lab.boot(node)
     lab.pacemaker.start_on(node)
     after_start()

@@ -4,20 +4,14 @@ import statistics
 import time
 from collections import defaultdict
 from dataclasses import replace
-from itertools import pairwise
 
 from rules import STALE_SYNC_S
 from sandbox import wait_until
-from stream import Stream
+from stream import Stream, gaps
 from watch import MUTUAL, SYNCING, Watch, describe, overlaps
 
 RATE = 20
 PAUSE_S = 0.25
-
-
-def gaps(times, since, until):
-    """The times without a delivery as (begin, end), cut to the time from `since` to `until`."""
-    return list(pairwise([since, *(at for at in times if since < at < until), until]))
 
 
 def pauses(times, since, until):

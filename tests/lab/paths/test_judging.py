@@ -9,8 +9,9 @@ import config
 import known
 import law
 import table
-from meter import GrantWatch, gaps, pauses
+from meter import GrantWatch, pauses
 from rows import ROWS
+from stream import gaps
 from watch import State
 
 GOOD = {"standstill_s": 1.7, "median_ms": 2, "new_memberships": 0, "thrown_out": [], "healthy_parted": False, "lost_quorum": [],

@@ -4,11 +4,11 @@ import collections
 import ipaddress
 import itertools
 import os
-import re
 import threading
 import time
 
-from meter import gaps
+from service_lab import ipv4_addresses
+from stream import gaps
 
 LOOK_S = 0.1
 ASK_S = 0.1  # of `endpoint`
@@ -98,7 +98,7 @@ class Observer:
     def _addresses(self, node):
         if self.lab.wiring.is_ipv6:
             return {str(ipaddress.IPv6Address(int(line[:32], 16))) for line in node.log_text(f"/proc/{node.holder.pid}/net/if_inet6").splitlines()}
-        return set(re.findall(r"-- (\S+)\n +/32 host LOCAL", node.log_text(f"/proc/{node.holder.pid}/net/fib_trie")))
+        return ipv4_addresses(node)
 
     def _holders(self):
         """For each service, and for its address and each of its members: the nodes that have it."""

@@ -25,7 +25,7 @@ ONLY_JUDGING = ("bounds.py", "comparison.py", "judgement.py", "players.py", "sto
                 "test_story_judgement.py")
 ONLY_WITH_DISKHB = ("sensors.py", "listener.py")
 # The other files of lib/ only serve diskhb, or other tests.
-LIB_OF_CONTROLS = ("config.py", "lab.py", "node.py", "pacemaker.py", "sandbox.py")
+LIB_OF_CONTROLS = ("config.py", "lab.py", "node.py", "pacemaker.py", "power.py", "sandbox.py", "service_lab.py")
 PACKAGES = ("corosync", "corosync-qdevice", "pacemaker", "resource-agents", "resource-agents-paf", "network-manager", "firewalld", "systemd",
             "apache2-bin", "postgresql")
 # Clusters need the processors most while they start.

@@ -10,9 +10,9 @@ import threading
 import time
 
 from hosts import write
-from meter import gaps
 from plain_lab import SSHD
 from sandbox import spawn, wait_until
+from stream import gaps
 
 POSTGRES_PORT, NGINX_PORT = 8005, 8006
 POSTGRES = """

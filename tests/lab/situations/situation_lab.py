@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The cluster of a situation. Its nodes can be switched off, and then boot with a new kernel's network and an empty /run."""
+"""What a situation changes in the ServiceLab: the networks, the hosts and the services. The Observer has the clients.
+A node that was off boots with a new kernel's network and an empty /run."""
 import contextlib
 import datetime
 import os
@@ -7,20 +8,17 @@ import pathlib
 import re
 import shutil
 import signal
-import threading
 
 import config
 import resources
 from hosts import HOSTS, write
-from installed import DefaultLab
 from outcome import is_protected
-from pacemaker import Pacemaker
-from plain_lab import CONF, PlainLab, add_shim, diskhb
-from power import Power
+from plain_lab import CONF, add_shim, diskhb
 from procedure import TIE_BREAKER
 from sandbox import Holder, LabError, wait_until
 from servers import SERVERS
-from situation import RAISED_TOKEN_MS
+from service_lab import ServiceLab
+from situation import DATABASES, RAISED_TOKEN_MS
 from wiring import TOOLS, Wiring
 
 HERE = pathlib.Path(__file__).parent
@@ -49,12 +47,11 @@ ALERT = ('<configuration><alerts><alert id="diskhb-alert" path="/usr/sbin/diskhb
          '<recipient id="alert-file" value="{}"/></alert></alerts></configuration>')
 # As long as network-online.target waits for a NIC without carrier.
 ONLINE_S = 5
+OFF_S = 10
 
 
-class SituationLab(DefaultLab):
+class SituationLab(ServiceLab):
     """`root` has the unpacked packages of an earlier release, whose agents are then used."""
-    processes = PlainLab.processes
-    has_pacemaker = True
     endpoint = HERE / "endpoint"
 
     def __init__(self, name, situation, root=None, **options):
@@ -64,19 +61,8 @@ class SituationLab(DefaultLab):
         self.wiring = Wiring(self, situation)
         self.endpoints = resources.endpoints(situation, self.wiring)
         self.servers = [SERVERS[service.agent](self, service, address, port) for service, address, port in self.endpoints]
-        self.pacemaker = Pacemaker(self)
-        self.pacemaker.any_node = lambda: self.node(min(self.running, key=lambda name: (not self.node(name).is_up("pacemakerd"), name), default="n1"))
-        self.power = Power(self)
         self.hosts = {}
-        self.running = frozenset(node.name for node in self.nodes)
         self.uses_qnetd = situation.cluster == "qnetd"
-        self.locks = {node.name: threading.RLock() for node in self.nodes}
-        self._saving = threading.Lock()
-        self._switching = threading.Lock()
-
-    def save(self):
-        with self._saving:
-            super().save()
 
     def write_configs(self):
         self.wiring.build()
@@ -95,8 +81,7 @@ class SituationLab(DefaultLab):
             self.wiring.guard_sources()
         wait_until(lambda: all(host.has_addresses(host.nics) for host in self.hosts.values()), 60, "the addresses of all nodes", 0.3)
 
-    def start(self):
-        super().start()
+    def _start_service(self):
         if self.situation.has_qnetd:
             self.wiring.start("tools", ["sh", "-c", "mkdir /run/corosync-qnetd; exec corosync-qnetd -f -s off"], os.path.join(self.dir, "hub.log"))
         self.pacemaker.install()
@@ -114,13 +99,10 @@ class SituationLab(DefaultLab):
         for node in self.nodes[1:]:
             self.pacemaker.start_on(node)
         wait_until(self.pacemaker.all_online, 90, "Pacemaker with all nodes online", 0.5)
-        self.power.start()
         self.nodes[0].run(["cibadmin", "--modify", "--xml-text", resources.configuration(self.situation, self.wiring, self.servers, self.power.requests)])
-        return self
 
-    def stop(self):
-        self.power.stop()
-        super().stop()
+    def _wait_for_agents(self):
+        """The play waits for a calm cluster instead."""
 
     def add_alert(self):
         self.nodes[0].run(["cibadmin", "--modify", "--xml-text", ALERT.format(self.pacemaker.alert_file)])
@@ -188,18 +170,18 @@ class SituationLab(DefaultLab):
         self._adopt_daemons(node)
         self.wait_whole(60)
 
-    def switch_off(self, node):
-        """No process may notice that its NICs go, and no last packet may leave."""
-        with self.locks[node.name]:
-            if node.name not in self.running:
-                return
-            self._signal_all(node, signal.SIGSTOP)
-            self._set_running(node, False)
-            if node.is_up("container"):
-                node.end_process("container", signal.SIGKILL)
-            self.wiring.unplug(node)
-            wait_until(lambda: not self._signal_all(node, signal.SIGKILL), 30, f"the end of all processes of {node.name}", 0.02)
-            node.pids.clear()
+    def fence(self, node, was_running):
+        """The node boots a little later. Fabric fencing leaves it running."""
+        if self.situation.stonith != "fabric":
+            self.switch_off(node)
+            # A former primary must not return before an administrator has rebuilt it.
+            if was_running and self.situation.services not in DATABASES:
+                self.power.switch_on(node, OFF_S)
+
+    def _unplug(self, node):
+        if node.is_up("container"):
+            node.end_process("container", signal.SIGKILL)
+        self.wiring.unplug(node)
 
     def stop_pacemaker(self, node):
         """A unit that is PartOf another and After it ends first."""
@@ -282,22 +264,6 @@ class SituationLab(DefaultLab):
         node.start_process("container", ["unshare", "--net", "sh", "-ec", IN_CONTAINER, "sh", str(self.endpoint), port])
         wait_until(lambda: "started" in node.log_text("/var/log/container.log"), 10, "the container")
         node.run(["sh", "-ec", PUBLISH, "sh", str(node.pids["container"]), port])
-
-    def _set_running(self, node, is_running):
-        with self._switching:
-            self.running = self.running | {node.name} if is_running else self.running - {node.name}
-
-    def _signal_all(self, node, number):
-        """Spares nbdfuse, which stands for the node's HBA."""
-        pids = [pid for pid, line in self.processes(node).items() if not line.startswith("nbdfuse")]
-        for pid in pids:
-            self.signal_if_running(pid, number)
-        return pids
-
-    @staticmethod
-    def signal_if_running(pid, number):
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, number)
 
     def _with_qnetd(self, conf):
         return conf.replace("two_node: 1", DEVICE.format(self.wiring.address(self.wiring.tools_network, TOOLS)))
