@@ -4,15 +4,15 @@
 
 # add_admin_test(PROGRAM TIMEOUT_S [ARGUMENT]): the argument becomes part of the name.
 function(add_admin_test program timeout_s)
-    string(JOIN _ name ${program} ${ARGN})
-    add_test(NAME admin.${name} COMMAND ${DISKHB_IF_POSSIBLE} ${CMAKE_CURRENT_SOURCE_DIR}/${program} ${ARGN})
-    set_tests_properties(admin.${name} PROPERTIES
+    name_test(name ${program} ${ARGN})
+    add_test(NAME ${name} COMMAND ${DISKHB_IF_POSSIBLE} ${CMAKE_CURRENT_SOURCE_DIR}/${program} ${ARGN})
+    set_tests_properties(${name} PROPERTIES
         LABELS admin
         ${DISKHB_COMPUTES}
         SKIP_RETURN_CODE 77
         TIMEOUT ${timeout_s}
         ENVIRONMENT "DISKHB_BUILD=${CMAKE_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
-    tests_need("root ${DISKHB_CLUSTER}" admin.${name})
+    tests_need("root ${DISKHB_CLUSTER}" ${name})
 endfunction()
 
 add_admin_test(units 60)
@@ -50,15 +50,15 @@ add_admin_test(life 3000 tie-breaker)
 # Expects that no ping over a loop device is lost, which does not hold on a busy machine.
 set_tests_properties(admin.rootless PROPERTIES RUN_SERIAL ON)
 set(daemons admin.watchdog admin.journal admin.accidents admin.inputs admin.seal)
-set_tests_properties(admin.setup_files_Apply PROPERTIES ${DISKHB_WAITS})
+set_tests_properties(admin.setup_files.Apply PROPERTIES ${DISKHB_WAITS})
 set_tests_properties(${daemons} PROPERTIES ${DISKHB_WAITS} RESOURCE_LOCK admin_waits)
 # Clusters in containers.
-set(clusters admin.from_clone admin.machines admin.first_setup_pcs admin.first_setup_crm
-    admin.life_ring admin.life_tie-breaker admin.standby_faults admin.standby_upgrade admin.upgrade
+set(clusters admin.from_clone admin.machines admin.first_setup.pcs admin.first_setup.crm
+    admin.life.ring admin.life.tie-breaker admin.standby.faults admin.standby.upgrade admin.upgrade
     admin.corosync_crash)
 set_tests_properties(${clusters} PROPERTIES ${DISKHB_PACEMAKER})
 # These depend on time, so they run with the cluster tests, not beside tests that compute.
-set_property(TEST admin.rootless admin.setup_files_Apply ${daemons} ${clusters} APPEND PROPERTY LABELS timed)
+set_property(TEST admin.rootless admin.setup_files.Apply ${daemons} ${clusters} APPEND PROPERTY LABELS timed)
 
 tests_need("" admin.documents admin.tools admin.cluster_status)
 tests_need(systemd-analyze admin.units)
@@ -67,11 +67,11 @@ tests_need("namespaces ip nft" admin.routes)
 
 # CI has all that neither build packages nor need a Debian root.
 quick_tests(admin.units admin.documents admin.tools admin.cluster_status admin.routes admin.alerts)
-slow_tests(tools admin.agents admin.setup admin.setup_files_Shapes admin.setup_files_Apply)
+slow_tests(tools admin.agents admin.setup admin.setup_files.Shapes admin.setup_files.Apply)
 foreach(part ring quorum tools)
     slow_tests(${part} admin.rootless ${daemons})
 endforeach()
 
 # What tests/run --full also runs on the other Debian suite.
 set_property(TEST admin.units admin.setup admin.tools admin.agents admin.packages
-    admin.first_setup_pcs admin.first_setup_crm admin.standby_faults APPEND PROPERTY LABELS smoke)
+    admin.first_setup.pcs admin.first_setup.crm admin.standby.faults APPEND PROPERTY LABELS smoke)

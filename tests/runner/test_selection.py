@@ -31,7 +31,7 @@ class Selection(unittest.TestCase):
                 seen.add(part)
         self.assertEqual(seen, set(PART_OF.values()))
         self.assertIn("quorum_sim.seeds", tests_with("slow_lease"))
-        self.assertTrue(any(name.startswith("seeds/simulation_part") for name in tests_with("slow_engine")))
+        self.assertTrue(any(name.startswith("sim.sim.seeds/simulation_part") for name in tests_with("slow_engine")))
 
     def test_some_file_selects_each_slow_test(self):
         parts = set().union(*map(parts_for, ("new/file", "plugin/ring/x", "plugin/quorum/x", "plugin/setup/x")))
@@ -39,7 +39,8 @@ class Selection(unittest.TestCase):
 
     def test_even_a_page_selects_the_dangerous_code(self):
         self.assertEqual(parts_for("diskhb/doc/admin/limits.md"), {"law"})
-        self.assertLessEqual({"lab.situation_hanging", "lab.services_standby", "lab.setup_guests", "lab.relay_firewall"}, tests_with("slow_law"))
+        self.assertLessEqual({"situations.hanging_hanging-standby", "lab.pacemaker.services.2_standby", "lab.setup.guests",
+                              "lab.traffic.relay.guards.firewall"}, tests_with("slow_law"))
 
     def test_a_change_selects_all_that_its_files_select(self):
         files = ("resource-agents/ring", "plugin/diskhbd/daemon.cpp", "plugin/quorum/lease/lease.cpp", "plugin/quorum/commands/quorum_verb.cpp",

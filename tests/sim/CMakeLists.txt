@@ -18,14 +18,7 @@ add_executable(sim_tests sim_test.cpp sites_test.cpp channel_test.cpp)
 each_by_itself(sites_test.cpp channel_test.cpp)
 target_link_libraries(sim_tests PRIVATE diskhb_simulation GTest::gtest_main)
 if(DISKHB_ALL_TESTS)
-    gtest_discover_tests(sim_tests PROPERTIES ${DISKHB_COMPUTES} TIMEOUT 900 DISCOVERY_TIMEOUT 60)
-    # That function cannot pass a list of labels on.
-    file(CONFIGURE OUTPUT labels.cmake @ONLY CONTENT [[
-foreach(test ${sim_tests_TESTS})
-    set_tests_properties(${test} PROPERTIES LABELS "sim;slow;slow_engine")
-endforeach()
-]])
-    set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_BINARY_DIR}/labels.cmake)
+    add_cases(sim_tests "sim;slow;slow_engine" TIMEOUT 900)
 endif()
 # The pinned seeds, and the first few of the others.
 foreach(shard 0 1)

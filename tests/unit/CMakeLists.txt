@@ -136,15 +136,16 @@ foreach(program unit_tests single_threaded_tests)
         target_compile_options(${program} PRIVATE -Wno-free-nonheap-object)
     endif()
 endforeach()
-set(properties ${DISKHB_COMPUTES} LABELS unit ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT})
 # The timeout is for hanging tests: the longest takes 20 s with ThreadSanitizer on a busy machine.
-gtest_discover_tests(unit_tests PROPERTIES ${properties} TIMEOUT 180 DISCOVERY_TIMEOUT 60)
+set(properties ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT} TIMEOUT 180)
+add_cases(unit_tests unit ${properties})
 if(DISKHB_SANITIZE)
     # In one process: with a sanitizer, its start and end take longer than most tests.
     add_test(NAME single_threaded_tests COMMAND single_threaded_tests --gtest_brief=1)
-    set_tests_properties(single_threaded_tests PROPERTIES ${properties} TIMEOUT 1800 COST 100)
+    set_tests_properties(single_threaded_tests PROPERTIES ${DISKHB_COMPUTES} LABELS unit
+        ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT} TIMEOUT 1800 COST 100)
 else()
-    gtest_discover_tests(single_threaded_tests PROPERTIES ${properties} TIMEOUT 180 DISCOVERY_TIMEOUT 60)
+    add_cases(single_threaded_tests unit ${properties})
 endif()
 
 # The engine's part of unit_tests, for which ThreadSanitizer needs half of the build.
@@ -153,8 +154,7 @@ if(DISKHB_SANITIZE MATCHES "thread")
     target_link_libraries(engine_tests PRIVATE diskhb_test_support diskhb_volume_tools GTest::gmock GTest::gtest_main)
     use_headers(diskhb_test_headers engine_tests)
     target_compile_options(engine_tests PRIVATE -Og -Wno-restrict)
-    gtest_discover_tests(engine_tests TEST_PREFIX engine. PROPERTIES ${DISKHB_COMPUTES} LABELS engine
-        ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT} TIMEOUT 180 DISCOVERY_TIMEOUT 60)
+    add_cases(engine_tests engine SUFFIX .engine_tests ${properties})
 endif()
 
 # A separate program, since a process that has read a key can no longer be traced or dumped.
@@ -165,12 +165,12 @@ target_link_libraries(seal_tests PRIVATE diskhb_test_support diskhb_quorum_lease
     GTest::gtest GTest::gmock GTest::gtest_main)
 use_headers(diskhb_test_headers seal_tests)
 target_compile_options(seal_tests PRIVATE -Og -Wno-restrict)
-gtest_discover_tests(seal_tests PROPERTIES ${properties} TIMEOUT 180 DISCOVERY_TIMEOUT 60)
+add_cases(seal_tests unit ${properties})
 
 # A separate program, since it replaces operator new, which sanitizers do as well.
 if(NOT DISKHB_SANITIZE)
     add_executable(allocation_tests engine/no_allocation.cpp engine/counting_allocator.cpp)
     target_include_directories(allocation_tests PRIVATE ${PROJECT_SOURCE_DIR}/tests)
     target_link_libraries(allocation_tests PRIVATE diskhb_internal GTest::gtest_main)
-    gtest_discover_tests(allocation_tests PROPERTIES ${DISKHB_COMPUTES} LABELS unit TIMEOUT 180 DISCOVERY_TIMEOUT 60)
+    add_cases(allocation_tests unit TIMEOUT 180)
 endif()

@@ -18,12 +18,12 @@ from systemd import settings
 
 # Commands that other tests run.
 ELSEWHERE = (
-    "tests/demo",  # lab.demo, lab.demo_two_sites
+    "tests/demo",  # lab.ring.demo
     "tests/run",  # runs this test
     "tests/install-packages", "cmake --preset", "cmake --build",  # tests/run, with the preset release
     "ha-configs/build-packages", "apt-get install",  # admin.from_clone, admin.packages, tests/guests
-    "diskhb setup",  # setup/test_one_command.py, admin.first_setup_pcs, admin.first_setup_crm
-    "diskhb drill --all --report",  # lab.drill
+    "diskhb setup",  # setup/test_one_command.py, admin.first_setup
+    "diskhb drill --all --report",  # lab.drill.drill
 )
 
 
