@@ -112,6 +112,7 @@ class Story:
         wait_until(lambda: not self.pacemaker.failures(), PATIENCE_S, "the failed actions to go", 0.5)
         told = journal.of(NETWORK_LOST), journal.of(NETWORK_BACK)
         self.report.check(told == ([("3", "diskhb-ring")], [("5", "diskhb-ring")]), f"the journal has {told}")
+        wait_until(lambda: ("network-back", "n2") in self.pacemaker.alerts(), PATIENCE_S, "the alert that the network of n2 is back", 0.3)
         alerts = [event for event, node in self.pacemaker.alerts() if node == "n2" and event.startswith("network")]
         self.report.check(alerts == ["network-lost", "network-back"], f"the alerts of n2: {alerts}")
         self.report.check("diskhb-alarm" not in self.first.run(["cibadmin", "--query"]).stdout, "the memory of the alert agent is in the CIB")
