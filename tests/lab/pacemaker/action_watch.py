@@ -7,8 +7,7 @@ import re
 import socket
 import threading
 
-import config
-import standby_unit
+import systemd
 from lab import SOURCE
 from sandbox import LabError, wait_until
 
@@ -34,8 +33,7 @@ class ActionWatch:
                 print(f"    {self.node.name}: <{fields['PRIORITY']}> {fields['MESSAGE']}", flush=True)
 
     def follow_unit(self):
-        """Restarts the unit, which then takes its log for the journal."""
-        self.node.run(["sh", "-ec", f"JOURNAL_STREAM=$(stat -c %d:%i {standby_unit.LOG}) lab-unit restart"])
+        systemd.follow_standby(self.node)
 
     def texts(self, event):
         """With None, those without an id."""
@@ -62,9 +60,6 @@ class ActionWatch:
 
 def boot_fenced(lab, node, after_start):
     """Starts a node that ServiceLab has switched off."""
-    node.run(["sh", "-ec", f"""rm -rf /run/*.pid /run/diskhb/* /run/diskhb-standby /run/resource-agents/*; ip link delete dhb0 || true
-        ip address add {config.network_address(node.id)}/24 dev eth0; ip route add default via {lab.gateway}"""])
-    node.kill()
     lab.boot(node)
     lab.pacemaker.start_on(node)
     after_start()

@@ -8,7 +8,7 @@ import socket
 import threading
 import time
 
-import standby_unit
+import systemd
 from pacemaker import LOG, Pacemaker
 from sandbox import wait_until
 from scenario import run
@@ -36,7 +36,7 @@ class Journal:
         self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.socket.bind(node.holder.path("/run/systemd/journal/socket"))
         threading.Thread(target=self._receive, daemon=True).start()
-        node.run(["sh", "-c", f"JOURNAL_STREAM=$(stat -c %d:%i {standby_unit.LOG}) lab-unit restart"])
+        systemd.follow_standby(node)
 
     def _receive(self):
         while True:
@@ -112,6 +112,7 @@ class Story:
         wait_until(lambda: not self.pacemaker.failures(), PATIENCE_S, "the failed actions to go", 0.5)
         told = journal.of(NETWORK_LOST), journal.of(NETWORK_BACK)
         self.report.check(told == ([("3", "diskhb-ring")], [("5", "diskhb-ring")]), f"the journal has {told}")
+        wait_until(lambda: ("network-back", "n2") in self.pacemaker.alerts(), PATIENCE_S, "the alert that the network of n2 is back", 0.3)
         alerts = [event for event, node in self.pacemaker.alerts() if node == "n2" and event.startswith("network")]
         self.report.check(alerts == ["network-lost", "network-back"], f"the alerts of n2: {alerts}")
         self.report.check("diskhb-alarm" not in self.first.run(["cibadmin", "--query"]).stdout, "the memory of the alert agent is in the CIB")
@@ -131,7 +132,7 @@ class Story:
         self.first.run(["mkdir", "/run/tools"])
         for tool in tools:
             self.first.run(["sh", "-ec", 'printf %s "$0" >"$1"; chmod 755 "$1"', HANGS, f"/run/tools/{tool}"])
-        self.first.run(["sh", "-c", "PATH=/run/tools:$PATH lab-unit restart"])
+        systemd.restart_standby(self.first, "PATH=/run/tools:$PATH")
         self.lab.cut("all")
         time.sleep(DAMPEN_S + 4)
         self.lab.heal("all")
@@ -145,7 +146,7 @@ class Story:
                 switches.append(int(re.search(r"^voluntary_ctxt_switches:\s+(\d+)", status.read(), re.MULTILINE)[1]))
             time.sleep(1.5)
         self.report.check(len(set(switches)) == len(switches), f"the unit has waited for a tool: {switches}")
-        self.first.run(["lab-unit", "restart"])
+        systemd.restart_standby(self.first)
 
     def end(self):
         self.report.step("the clone is stopped")

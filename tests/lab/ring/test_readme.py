@@ -14,15 +14,16 @@ from lab import SOURCE
 from sandbox import wait_until
 from scenario import cut_for, detection_ms, only_timers_are_short, run, settle, wait_link
 from stream import Stream
+from systemd import settings
 
 # Commands that other tests run.
 ELSEWHERE = (
-    "tests/demo",  # lab.demo, lab.demo_two_sites
+    "tests/demo",  # lab.ring.demo
     "tests/run",  # runs this test
     "tests/install-packages", "cmake --preset", "cmake --build",  # tests/run, with the preset release
     "ha-configs/build-packages", "apt-get install",  # admin.from_clone, admin.packages, tests/guests
-    "diskhb setup",  # setup/test_one_command.py, admin.first_setup_pcs, admin.first_setup_crm
-    "diskhb drill --all --report",  # lab.drill
+    "diskhb setup",  # setup/test_one_command.py, admin.first_setup
+    "diskhb drill --all --report",  # lab.drill.drill
 )
 
 
@@ -105,8 +106,7 @@ class Administrator:
 
     def start_unit(self, node, unit):
         """Starts a daemon like the example unit, and waits until it works."""
-        with open(os.path.join(SOURCE, f"ha-configs/units/{unit}.service"), encoding="utf-8") as file:
-            command = re.search(r"^ExecStart=(.*)$", file.read(), re.MULTILINE).group(1)
+        command = settings(unit)["ExecStart"]
         argv = command.replace("/usr/sbin", f"{self.prefix}/sbin").split()
         argv = [word for word in argv if not word.startswith("$")]
         node.start_process(unit, argv)
