@@ -33,14 +33,15 @@ target_compile_definitions(diskhb_status PRIVATE DISKHB_LIBEXEC_DIR="${DISKHB_LI
 # The daemons.
 add_folder(diskhb_traffic diskhb_paths diskhb_volume)
 add_folder(diskhb_paths diskhb_firewall diskhb_paths_policy diskhb_ring)
-add_folder(diskhb_quorum diskhb_daemon diskhb_quorum_keys diskhb_volume)
+add_folder(diskhb_quorum diskhb_daemon diskhb_quorum_keys diskhb_quorum_lease diskhb_volume)
 add_folder(diskhbd_parts diskhb_sites diskhb_traffic)
 add_folder(diskhb_sensor diskhb_config)
 add_folder(diskhb_sites diskhb_daemon diskhb_host)
 add_folder(diskhb_ring diskhb_daemon diskhb_host)
 add_folder(diskhb_paths_policy diskhb_sensor)
-add_folder(diskhb_quorum_keys diskhb_config diskhb_quorum_lease)
-add_folder(diskhb_quorum_lease)
+add_folder(diskhb_quorum_keys diskhb_config diskhb_quorum_terms)
+add_folder(diskhb_quorum_lease diskhb_quorum_terms)
+add_folder(diskhb_quorum_terms)
 
 # What they share.
 add_folder(diskhb_volume diskhb_host)
@@ -59,7 +60,7 @@ foreach(folder cli config control corosync daemon diskhbd drill firewall history
     add_subdirectory(${folder})
 endforeach()
 
-set(pure diskhb_net diskhb_notes diskhb_paths_policy diskhb_quorum_lease)
+set(pure diskhb_net diskhb_notes diskhb_paths_policy diskhb_quorum_lease diskhb_quorum_terms)
 set(daemons diskhb_paths diskhb_quorum diskhb_ring diskhb_sensor diskhb_traffic)
 set(shared_and_mains diskhb_config diskhb_corosync diskhb_daemon diskhb_firewall diskhb_host
     diskhb_quorum_keys diskhb_sites diskhb_volume diskhbd_parts diskhbd diskhb-quorumd diskhb-copyd)

@@ -5,12 +5,15 @@ target_sources(diskhb_quorum PRIVATE heuristics.cpp quorum_daemon.cpp quorum_dae
     volume/volume_claims.cpp volume/volume_guard.cpp vote/process_watch.cpp vote/settings_watch.cpp
     vote/vote_session.cpp vote/vote_thread.cpp vote/word_exchange.cpp)
 target_sources(diskhb_quorum_keys PRIVATE keys/quorum_config.cpp keys/quorum_rules.cpp keys/sbd_settings.cpp)
+# What the command needs of the lease, so that it builds without the rest.
+target_sources(diskhb_quorum_terms PRIVATE lease/node_slots.cpp lease/partition.cpp lease/timing.cpp
+    lease/volume_relation.cpp)
 target_sources(diskhb_quorum_lease PRIVATE lease/block_chain.cpp lease/clock_witness.cpp
     lease/former_grant.cpp lease/lease.cpp lease/lease_features.cpp lease/lease_policy.cpp
-    lease/lease_safety.cpp lease/majority.cpp lease/neighbour.cpp lease/neighbourhood.cpp lease/node_slots.cpp
-    lease/own_blocks.cpp lease/own_grant.cpp lease/partition.cpp lease/poll_plan.cpp lease/standing_vote.cpp
-    lease/succession.cpp lease/table_reader.cpp lease/timing.cpp lease/volume_agreement.cpp
-    lease/volume_change.cpp lease/volume_relation.cpp lease/vote_right.cpp lease/withdrawal.cpp)
+    lease/lease_safety.cpp lease/majority.cpp lease/neighbour.cpp lease/neighbourhood.cpp
+    lease/own_blocks.cpp lease/own_grant.cpp lease/poll_plan.cpp lease/standing_vote.cpp
+    lease/succession.cpp lease/table_reader.cpp lease/volume_agreement.cpp lease/volume_change.cpp
+    lease/vote_right.cpp lease/withdrawal.cpp)
 target_sources(diskhb_cli PRIVATE commands/quorum_metrics.cpp commands/quorum_status_text.cpp
     commands/volume_change.cpp)
 target_sources(diskhb_command PRIVATE commands/override_verb.cpp commands/quorum_verb.cpp)
