@@ -21,7 +21,7 @@ add_library(diskhb_objects OBJECT
     engine/volume_identity.cpp engine/volume_loss.cpp engine/volume_opener.cpp
     copy/copy_job.cpp copy/copy_pieces.cpp copy/copy_source.cpp copy/copy_target.cpp
     copy/slot_copier.cpp copy/slot_copier_proof.cpp
-    control/control_client.cpp control/control_request.cpp control/copy_now.cpp)
+    control/control_client.cpp control/control_request.cpp control/copy_now.cpp control/json_text.cpp)
 compile_by_folder(diskhb_objects)
 add_library(diskhb STATIC $<TARGET_OBJECTS:diskhb_objects>
     channel/channel.cpp channel/connector.cpp channel/session_driver.cpp channel/frame_writer.cpp

@@ -48,9 +48,9 @@ control_client::control_client(const std::string& path, std::string daemon)
 control_client::~control_client() { close(socket_); }
 
 json control_client::ask(const json& request, std::chrono::milliseconds timeout) {
-    send_line(request.dump());
+    send_line(json_text(request));
     const auto line = receive_line(std::chrono::steady_clock::now() + timeout);
-    auto reply = json::parse(line, nullptr, false);
+    auto reply = parse_json(line);
     if (!reply.is_object() || !reply.contains("ok") || !reply["ok"].is_boolean()) {
         fail("the reply did not come from " + daemon_);
     }

@@ -91,7 +91,7 @@ control_request parse_episodes(const json& object) {
 }  // namespace
 
 control_request parse_request(std::string_view line) {
-    const auto object = json::parse(line.begin(), line.end(), nullptr, false);
+    const auto object = parse_json(line);
     if (!object.is_object()) {
         return invalid("a request must be one JSON object on one line");
     }

@@ -21,6 +21,11 @@ namespace diskhb::control {
 
 using json = nlohmann::ordered_json;
 
+// The result is_discarded() if the text is no JSON.
+json parse_json(std::string_view text);
+// One line, unless it has an indent. Replaces invalid UTF-8, which names and errors may contain.
+std::string json_text(const json& value, int indent = -1);
+
 template <class Value>
 class nullable : public std::optional<Value> {
   public:
@@ -90,7 +95,7 @@ template <class Value>
     } else if constexpr (is_wide<Value>) {
         const json number = as_json(value);
         object[name] = number;
-        object[text_name(name)] = number.is_null() ? json() : json(number.dump());
+        object[text_name(name)] = number.is_null() ? json() : json(json_text(number));
     } else {
         object[name] = as_json(value);
     }

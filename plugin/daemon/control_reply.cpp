@@ -5,9 +5,7 @@
 
 namespace diskhb::daemon {
 
-std::string to_line(const control::json& value) {
-    return value.dump(-1, ' ', false, control::json::error_handler_t::replace);
-}
+std::string to_line(const control::json& value) { return control::json_text(value); }
 
 std::string error_reply(const std::string& error, int exit_code) {
     return to_line(control::as_json(control::reply_head{false, error, exit_code, {}, {}}));

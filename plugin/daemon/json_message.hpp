@@ -27,7 +27,7 @@ inline control::json parse_message(std::span<const std::byte> bytes) {
         }
     }
     const auto taken = depth <= depth_max ? text : "";
-    return control::json::parse(taken.begin(), taken.end(), nullptr, false);
+    return control::parse_json(taken);
 }
 
 }  // namespace diskhb::daemon

@@ -43,7 +43,7 @@ bool should_unit_run() {
 
 std::optional<rules::manager_state> word_in(const std::string& request) {
     using enum rules::manager_state;
-    const auto told = control::json::parse(request, nullptr, false);
+    const auto told = control::parse_json(request);
     for (const auto word : {none, pacemaker_busy, pacemaker_settled, pacemaker_unfenced}) {
         if (told.contains("manager") && told["manager"] == static_cast<unsigned>(word)) {
             return word;

@@ -267,7 +267,7 @@ quorum_request parse_override_request(const json& object) {
 }  // namespace
 
 quorum_request parse_quorum_request(std::string_view line) {
-    const auto object = json::parse(line.begin(), line.end(), nullptr, false);
+    const auto object = control::parse_json(line);
     if (!object.is_object()) {
         return {quorum_verb::invalid, "a request must be one JSON object on one line"};
     }

@@ -37,7 +37,7 @@ void write_state(const job_state& state) {
 
 job_state read_state() {
     job_state state;
-    control::read_json(control::json::parse(content_of(state_path), nullptr, false), state);
+    control::read_json(control::parse_json(content_of(state_path)), state);
     return state;
 }
 

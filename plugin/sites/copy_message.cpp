@@ -53,7 +53,7 @@ std::optional<copy_message> parse_copy_message(std::span<const std::byte> bytes)
         return std::nullopt;
     }
     const auto* const begin = reinterpret_cast<const char*>(bytes.data());
-    const auto object = json::parse(begin, begin + bytes.size(), nullptr, false);
+    const auto object = control::parse_json({begin, bytes.size()});
     if (!object.is_object()) {
         return std::nullopt;
     }

@@ -53,7 +53,7 @@ control::replication_status builtin_report(const std::string& reply, const std::
     if (!error.empty()) {
         return without_copyd("diskhb-copyd is not responding: " + error);
     }
-    const auto object = control::json::parse(reply, nullptr, false);
+    const auto object = control::parse_json(reply);
     control::copy_daemon_status status;
     if (!control::read_json(object, status)) {
         return without_copyd("diskhb-copyd returned no status");
@@ -71,7 +71,7 @@ control::replication_status builtin_report(const std::string& reply, const std::
 
 std::optional<std::string> builtin_copy_error(const std::string& reply) {
     control::reply_head head;
-    control::read_json(control::json::parse(reply, nullptr, false), head);
+    control::read_json(control::parse_json(reply), head);
     if (head.ok) {
         return std::nullopt;
     }

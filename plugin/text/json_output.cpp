@@ -5,8 +5,6 @@
 
 namespace diskhb::cli {
 
-void print_json(const control::json& value) {
-    fmt::print("{}\n", value.dump(2, ' ', false, control::json::error_handler_t::replace));
-}
+void print_json(const control::json& value) { fmt::print("{}\n", control::json_text(value, 2)); }
 
 }  // namespace diskhb::cli

@@ -98,7 +98,7 @@ control::pacemaker_status ask_pacemaker(const std::string& helper,
         return failed(fmt::format("Pacemaker did not respond within {} s", limit.count()));
     }
     control::pacemaker_status status;
-    if (!control::read_json(control::json::parse(done.output, nullptr, false), status)) {
+    if (!control::read_json(control::parse_json(done.output), status)) {
         return failed(helper + " returned no valid response");
     }
     status.error = "";

@@ -21,8 +21,7 @@ std::int64_t unix_now_ms() { return in_ms(std::chrono::system_clock::now().time_
 
 rules::action_memory former_actions() {
     rules::action_memory memory;
-    control::read_json(control::json::parse(content_of(action_memory_path), nullptr, false),
-                       memory);
+    control::read_json(control::parse_json(content_of(action_memory_path)), memory);
     return memory;
 }
 
@@ -117,7 +116,7 @@ void action_reporter::remember() {
     }
     remembered_ = episodes_.memory();
     const auto problem =
-        cli::write_record(action_memory_path, control::as_json(remembered_).dump());
+        cli::write_record(action_memory_path, control::json_text(control::as_json(remembered_)));
     if (std::exchange(memory_problem_, problem) != problem && !problem.empty()) {
         log_.warn("a restart of this unit would lose track of a standby or fencing: {}", problem);
     }

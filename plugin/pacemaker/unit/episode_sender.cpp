@@ -37,13 +37,13 @@ void episode_sender::step(const std::vector<control::episode>& episodes,
     }
     // The newest go first, and what does not fit goes with the next request.
     control::json request{{"verb", "services"}, {"episodes", control::json::array()}};
-    std::string line = request.dump();
+    std::string line = control::json_text(request);
     for (auto each = episodes.rbegin(); each != episodes.rend(); ++each) {
         if (std::ranges::count(sent_, *each) != 0) {
             continue;
         }
         request["episodes"].push_back(control::as_json(*each));
-        auto longer = request.dump();
+        auto longer = control::json_text(request);
         if (longer.size() >= daemon::request_bytes_max - 1) {
             break;
         }
@@ -55,7 +55,7 @@ void episode_sender::step(const std::vector<control::episode>& episodes,
         loop_, socket, line, tool_timeout, [this](const std::string& reply, const std::string&) {
             is_sending_ = false;
             control::reply_head head;
-            control::read_json(control::json::parse(reply, nullptr, false), head);
+            control::read_json(control::parse_json(reply), head);
             retry_pause_ =
                 head.ok ? moment(0)
                         : std::clamp<moment>(2 * retry_pause_, retry_pause_least, retry_pause_most);

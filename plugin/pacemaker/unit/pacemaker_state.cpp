@@ -107,8 +107,6 @@ int main() {
     alarm(run_time_max_s);
     cib_connection connection(client_name, cib_use::one_query);
     const control::pacemaker_status status{ask_pacemakerd(), ask_cib(connection), ask_fencer(), {}};
-    // Replace invalid UTF-8, which names in the CIB may contain, because dump() would throw.
-    const auto line =
-        control::as_json(status).dump(-1, ' ', false, control::json::error_handler_t::replace);
+    const auto line = control::json_text(control::as_json(status));
     return std::puts(line.c_str()) == EOF || std::fflush(stdout) != 0 ? 1 : 0;
 }

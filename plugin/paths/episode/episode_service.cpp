@@ -33,7 +33,7 @@ void episode_service::take_request(const std::string& line) {
     if (line.find("episodes") == std::string::npos) {
         return;
     }
-    const auto request = control::json::parse(line, nullptr, false);
+    const auto request = control::parse_json(line);
     const std::lock_guard lock(mutex_);
     list_.take_request(request, read_clocks());
     wake_on_change();

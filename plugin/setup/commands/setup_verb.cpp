@@ -196,7 +196,7 @@ void print_notes(const control::setup_output& output, const char* prefix) {
 
 control::setup_output answer_of(const remote_node& node) {
     control::setup_output output;
-    control::read_json(control::json::parse(node.result.output, nullptr, false), output);
+    control::read_json(control::parse_json(node.result.output), output);
     if (output.state.empty()) {
         node.throw_if_failed();
         throw setup_error(exit_failed,

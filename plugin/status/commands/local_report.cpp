@@ -53,7 +53,7 @@ control::report_part record_part(const std::string& socket) {
     return {"record.json",
             "diskhb-watch or its file, and diskhbd",
             {},
-            control::as_json(record).dump(2) + "\n"};
+            control::json_text(control::as_json(record), 2) + "\n"};
 }
 
 class report_collector {

@@ -28,7 +28,7 @@ control::cluster_check_output check_in_child(const host_config& config, const st
                           "--json", "--config", config.path, "--socket", socket}},
                         timeout);
     std::optional<control::cluster_check_output> told;
-    if (control::read_json(control::json::parse(done.output, nullptr, false), told) && told) {
+    if (control::read_json(control::parse_json(done.output), told) && told) {
         return *told;
     }
     const std::vector<finding> found{{finding::severity::unknown,

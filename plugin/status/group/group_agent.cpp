@@ -114,8 +114,8 @@ void group_agent::answer(std::uint64_t token) {
         [this, token, alive = std::weak_ptr<int>(alive_)](const std::string& reply,
                                                           const std::string& problem) {
             if (!alive.expired()) {
-                const auto status = read_status<control::ring_daemon_status>(
-                    control::json::parse(reply, nullptr, false));
+                const auto status =
+                    read_status<control::ring_daemon_status>(control::parse_json(reply));
                 peers_ = status.peers;
                 const ring_answer own{
                     status.rings.empty() ? std::nullopt : std::optional(status),
@@ -149,8 +149,7 @@ void group_agent::check() {
     check_.emplace(loop_, call, check_timeout, [this] {
         is_checking_ = false;
         control::node_note note;
-        if (control::read_json(control::json::parse(check_->finish().output, nullptr, false),
-                               note.check)) {
+        if (control::read_json(control::parse_json(check_->finish().output), note.check)) {
             options_.send(drill::encode(message_of(note)));
         }
     });
@@ -173,11 +172,12 @@ void group_agent::measure_and_send(std::shared_ptr<drill::view> seen) {
             const control::request request{
                 "ping", ring.interface, node_id, {}, ping_timeout.count()};
             daemon::control_call(
-                loop_, options_.socket, control::as_json(request).dump(), ping_answer_timeout,
+                loop_, options_.socket, control::json_text(control::as_json(request)),
+                ping_answer_timeout,
                 [complete, &ring](const std::string& reply, const std::string&) {
                     const double none_us = 1000.0 * static_cast<double>(ping_timeout.count());
                     control::ping_reply answered;
-                    control::read_json(control::json::parse(reply, nullptr, false), answered);
+                    control::read_json(control::parse_json(reply), answered);
                     const auto us = std::clamp(answered.rtt_us.value_or(none_us), 0.0, none_us);
                     ring.round_trip_us =
                         std::max(ring.round_trip_us, static_cast<std::uint32_t>(us));

@@ -55,9 +55,8 @@ void level_server::take(daemon::control_server::answer_function answer) {
 }
 
 void level_server::finish(const std::string& output) {
-    const auto told =
-        read_status<control::cluster_check_output>(control::json::parse(output, nullptr, false));
-    reply_ = control::json{{"ok", true}, {"state", told.state}}.dump();
+    const auto told = read_status<control::cluster_check_output>(control::parse_json(output));
+    reply_ = control::json_text(control::json{{"ok", true}, {"state", told.state}});
     for (const auto& answer : std::exchange(waiting_, {})) {
         answer(reply_);
     }

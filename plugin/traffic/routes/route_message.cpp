@@ -54,7 +54,7 @@ std::optional<route_message> parse_route_message(std::span<const std::byte> byte
         return std::nullopt;
     }
     const auto* const begin = reinterpret_cast<const char*>(bytes.data());
-    const auto object = json::parse(begin, begin + bytes.size(), nullptr, false);
+    const auto object = control::parse_json({begin, bytes.size()});
     if (!object.is_object() || object.value("diskhb", json()) != word) {
         return std::nullopt;
     }
