@@ -24,7 +24,8 @@ constexpr explanation explanations[] = {
      "this node to give the group diskhb access"},
     {EBADE, io_cause::reservation, "SCSI reservation conflict",
      "another host holds a SCSI reservation on the device: show it with sg_persist --in "
-     "--read-reservation, and exclude this device from reservation-based fencing"},
+     "--read-reservation; this node may be fenced, or not yet unfenced; a LUN that no fence device "
+     "names avoids that"},
     {ENOSPC, io_cause::no_space, nullptr,
      "the storage behind the device is full: extend the thin pool or the file system"},
     {EDQUOT, io_cause::no_space, nullptr,
