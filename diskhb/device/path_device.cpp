@@ -2,11 +2,13 @@
 // Access to device nodes and regular files. Determines their size and block size with BLKGETSIZE64,
 // BLKSSZGET, fstat(2) and STATX_DIOALIGN (statx(2)).
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <linux/fs.h>
 #include <linux/stat.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -18,6 +20,7 @@
 
 #include "device/block_device.hpp"
 #include "device/claim.hpp"
+#include "device/exclusive_hold.hpp"
 #include "device/open_file.hpp"
 #include "device/posix_queue.hpp"
 #include "device/process_queue.hpp"
@@ -127,13 +130,14 @@ int error_of_open(const std::string& path, int error) noexcept {
 
 class path_device final : public block_device {
   public:
-    path_device(std::shared_ptr<const open_file> file, const device_size& geometry, backend how)
+    path_device(std::shared_ptr<open_file> file, const device_size& geometry, backend how)
         : file_(std::move(file)), geometry_(geometry), how_(how) {}
 
     device_place place() const noexcept override { return place_of(file_->fd()); }
     std::uint64_t size_bytes() const noexcept override { return geometry_.size_bytes; }
     std::uint32_t block_bytes() const noexcept override { return geometry_.block_bytes; }
     int fd() const noexcept { return file_->fd(); }
+    void keep(owned_fd other) noexcept { file_->keep(std::move(other)); }
 
     std::unique_ptr<queue> make_queue(unsigned depth) override {
         depth = std::clamp(depth, 1U, depth_max);
@@ -151,7 +155,7 @@ class path_device final : public block_device {
     }
 
   private:
-    std::shared_ptr<const open_file> file_;
+    std::shared_ptr<open_file> file_;
     device_size geometry_;
     backend how_;
 };
@@ -177,7 +181,7 @@ result<std::unique_ptr<block_device>> path_source::open() {
         const bool is_written = mode_ == access::read_write && S_ISBLK(facts.st_mode);
         return system_error(is_written ? error_of_open(path_, error) : error);
     }
-    auto file = std::make_shared<const open_file>(fd);
+    auto file = std::make_shared<open_file>(fd);
     // Some kernels allow opening a read-only device for writing and only fail the writes.
     if (mode_ == access::read_write && is_set_read_only(fd)) {
         return system_error(EROFS);
@@ -204,6 +208,24 @@ boost::system::error_code claim(block_device& device, std::uint64_t offset,
     const bool is_taken =
         fcntl(file->fd(), F_OFD_SETLK, &range) != 0 && (errno == EAGAIN || errno == EACCES);
     return is_taken ? system_error(EBUSY) : boost::system::error_code();
+}
+
+bool may_hold_exclusively(dev_t number, const std::string& sys_root) {
+    const auto folder =
+        fmt::format("{}/dev/block/{}:{}/dm", sys_root, major(number), minor(number));
+    return access(folder.c_str(), F_OK) == 0;
+}
+
+void hold_exclusively(block_device& device) {
+    auto* const file = dynamic_cast<path_device*>(&device);
+    struct stat facts {};
+    if (file == nullptr || fstat(file->fd(), &facts) != 0 || !S_ISBLK(facts.st_mode) ||
+        !may_hold_exclusively(facts.st_rdev, "/sys")) {
+        return;
+    }
+    // The path may lead to another device by now. Read-only, so that closing it wakes no udev.
+    const auto same = fmt::format("/proc/self/fd/{}", file->fd());
+    file->keep(owned_fd(open(same.c_str(), O_RDONLY | O_EXCL | O_CLOEXEC | O_NOCTTY)));
 }
 
 boost::system::error_code transfer(queue& on, const request& wanted,

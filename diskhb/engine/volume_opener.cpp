@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "engine/volume_opener.hpp"
 
+#include "device/exclusive_hold.hpp"
+
 namespace diskhb::engine {
 
 result<opened_queue> device_opener::open(unsigned depth) {
@@ -20,6 +22,9 @@ result<opened_queue> device_opener::open(unsigned depth) {
                                           format::block_kind::table, timeout_);
     if (!slots) {
         return slots.error();
+    }
+    if (use_ == device::volume_use::writing) {
+        device::hold_exclusively(*opened->device);
     }
     volume_identity identity(opened->superblock, opened->first_block, opened->device->place());
     return opened_queue{std::move(opened->superblock), std::move(identity),

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "device/exclusive_hold.hpp"
 #include "device/volume.hpp"
 
 namespace diskhb::quorumd {
@@ -75,6 +76,7 @@ volume_step disk_volume::open_device() {
     table_bytes_.emplace(found.geometry.table_bytes());
     block_bytes_.emplace(found.geometry.block_bytes);
     device_ = std::move(opened->device);
+    device::hold_exclusively(*device_);
     queue_ = device_->make_queue(1);
     return guard_.opened(found, device.identity);
 }

@@ -357,7 +357,25 @@ void refuse_unshared(const format_command& command) {
 // The object that was claimed, even if its path now refers to a different one.
 std::string path_of(const claim& claimed) { return fmt::format("/proc/self/fd/{}", claimed.fd()); }
 
+// The superblock, if an upgrade has nothing to write.
+std::optional<format::superblock> current_superblock(const std::string& path) {
+    const auto device = device::path_source(path, device::path_source::access::read_only).open();
+    if (!device) {
+        return std::nullopt;
+    }
+    const auto found = device::read_superblocks(**device, io_timeout);
+    const bool is_current = found.first && found.copy == *found.first &&
+                            !device::check_superblock(*found.first, (*device)->size_bytes(),
+                                                      (*device)->block_bytes(), "");
+    return is_current ? std::optional(*found.first) : std::nullopt;
+}
+
 int run_upgrade(const format_command& command) {
+    // Before the claim, which fails while a daemon holds the device.
+    if (const auto current = current_superblock(command.path)) {
+        report(command, *current);
+        return exit_ok;
+    }
     const claim claimed(command.path);
     const auto device = open_device(path_of(claimed), device::path_source::access::read_write);
     const auto found = device::read_superblocks(*device, io_timeout, format::decode_any_superblock);

@@ -212,7 +212,9 @@ claim::claim(const std::string& path) {
     if (!fd_ && errno == EBUSY) {
         throw setup_error(
             exit_in_use,
-            fmt::format("{}: in use: the device is already open for exclusive use", path));
+            fmt::format("{}: in use: the device is already open for exclusive use; if it is a "
+                        "volume, stop diskhbd and diskhb-quorumd on all nodes first",
+                        path));
     }
     if (!fd_ && errno == EROFS) {
         throw read_only_error(path, "its file system is mounted read-only");
