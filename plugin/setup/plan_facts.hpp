@@ -15,6 +15,7 @@
 #include "plugin/status/facts/node_survey.hpp"
 #include "plugin/status/findings/layout_gaps.hpp"
 #include "plugin/traffic/relay/findings/relay_check.hpp"
+#include "plugin/volume/placement.hpp"
 
 namespace diskhb::cli {
 
@@ -103,8 +104,9 @@ struct surveyed_pacemaker {
 
 struct surveyed_volumes {
     // By path. A volume that is in neither is empty.
-    std::map<std::string, std::string> uuids;     // of those that work
-    std::map<std::string, setup_error> problems;  // why this node cannot use one
+    std::map<std::string, std::string> uuids;             // of those that work
+    std::map<std::string, setup_error> problems;          // why this node cannot use one
+    std::map<std::string, volume::placement> placements;  // of those that work or are empty
     word_list former;  // are named, and have the former name of the cluster; they count as empty
     word_list fresh;   // were named and empty at some look of this run
     std::uint64_t log_bytes = 0;          // that this site's send volume has, or gets

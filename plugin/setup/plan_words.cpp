@@ -15,6 +15,7 @@
 #include "plugin/status/findings/warnings.hpp"
 #include "plugin/status/findings/watchdog_check.hpp"
 #include "plugin/traffic/relay/setup/relay_plan.hpp"
+#include "plugin/volume/setup/setup_placement.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -177,6 +178,7 @@ void describe_round(plan_round& round) {
         return;
     }
     add_price(round);
+    volume::describe_placements(round);
     if (round.target.has_relay) {
         describe_relay(round.input, round.plan);
     }

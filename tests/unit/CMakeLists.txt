@@ -18,7 +18,7 @@ set(single_threaded
     status/report_test.cpp
     sites/copy_attributes_test.cpp
     volume/path_silence_test.cpp volume/slot_capture_test.cpp
-    volume/slot_plan_test.cpp volume/slot_report_test.cpp
+    volume/slot_plan_test.cpp volume/slot_report_test.cpp volume/placement_test.cpp
     control/record_test.cpp control/reply_test.cpp
     copy/slot_copier_test.cpp
     corosync/conf/corosync_conf_test.cpp corosync/conf/timer_advice_test.cpp

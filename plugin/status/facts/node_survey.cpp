@@ -37,6 +37,7 @@
 #include "plugin/status/findings/warnings.hpp"
 #include "plugin/text/path_text.hpp"
 #include "plugin/traffic/relay/facts/relay_survey.hpp"
+#include "plugin/volume/facts/placement_survey.hpp"
 #include "plugin/volume/path_silence.hpp"
 #include "plugin/volume/tools/device_facts.hpp"
 #include "plugin/volume/tools/key_maker.hpp"
@@ -363,6 +364,7 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
 
 void add_warnings(const host_config& config, setup_check_facts& input) {
     auto& found = input.of_host;
+    std::ranges::move(volume::survey_placements(config), std::back_inserter(found));
     if (const auto pair = health::pair_warning(input.conf)) {
         found.push_back(*pair);
     }

@@ -24,9 +24,11 @@
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/volume/device_identity.hpp"
+#include "plugin/volume/findings/placement_check.hpp"
 #include "plugin/volume/tools/device_facts.hpp"
 #include "plugin/volume/tools/key_maker.hpp"
 #include "plugin/volume/tools/live_nodes.hpp"
+#include "plugin/volume/tools/placement_reader.hpp"
 #include "plugin/volume/tools/unknown_data.hpp"
 #include "plugin/volume/tools/volume_access.hpp"
 #include "plugin/volume/tools/volume_text.hpp"
@@ -463,6 +465,9 @@ int run_format(const format_command& command) {
         say(command.path, fmt::format("each node needs the key in {}, with the group diskhb and "
                                       "mode 640",
                                       key_file_default));
+    }
+    if (const auto obstacle = volume::obstacle_in(volume::placement_of(command.path))) {
+        say(command.path, obstacle->line());
     }
     if (!command.json && is_whole_disk(claimed)) {
         say(command.path,

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <filesystem>
+#include <ranges>
 
 #include "device/volume_format.hpp"
 #include "diskhb/node_options.hpp"
@@ -12,9 +13,11 @@
 #include "plugin/setup/former_name.hpp"
 #include "plugin/setup/node_supply.hpp"
 #include "plugin/volume/device_identity.hpp"
+#include "plugin/volume/setup/setup_placement.hpp"
 #include "plugin/volume/setup/setup_slots.hpp"
 #include "plugin/volume/tools/device_facts.hpp"
 #include "plugin/volume/tools/key_maker.hpp"
+#include "plugin/volume/tools/placement_reader.hpp"
 #include "plugin/volume/tools/unknown_data.hpp"
 #include "plugin/volume/tools/volume_access.hpp"
 #include "plugin/volume/tools/volume_meter.hpp"
@@ -239,6 +242,19 @@ void rule_out_swapped(plan_facts& input) {
     }
 }
 
+// lvs is slow, and a run surveys its volumes several times, so each is examined once.
+void look_at_placements(plan_facts& input, const formatted_volumes& formatted) {
+    auto& volumes = input.volumes;
+    auto paths = input.wish.all_volumes();
+    std::ranges::copy(formatted | std::views::keys, std::back_inserter(paths));
+    for (const auto& path : paths) {
+        if (!volumes.problems.contains(path) && !volumes.placements.contains(path)) {
+            volumes.placements[path] = volume::placement_of(path);
+        }
+    }
+    volume::rule_out_unsafe(volumes);
+}
+
 // Tells a volume that was dropped before from a mistyped name.
 void look_at_dropped(plan_facts& input) {
     const auto& volume = input.wish.volumes.front();
@@ -306,6 +322,7 @@ void survey_volumes(plan_facts& input) {
             formatted.emplace_back(volume, *found);
         }
     }
+    look_at_placements(input, formatted);
     rule_out_twins(input);
     find_key(input, formatted);
     volumes.lacks_slots = false;

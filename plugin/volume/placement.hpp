@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What a volume shares its LUN with: a volume group, or a fence device. Plain values.
+#pragma once
+
+#include <optional>
+#include <string>
+
+namespace diskhb::volume {
+
+// The fields of lvs(8).
+struct logical_volume {
+    std::string problem;  // why LVM has not described it; the other fields are empty then
+    std::string group;
+    std::string name;
+    std::string layout;  // "linear", "thin,sparse"
+    std::string role;    // "public", "public,origin,thickorigin"
+    std::string lock_type;
+    std::string system_id;
+    std::string group_tags;
+    unsigned neighbours = 0;  // the other logical volumes of the group, also inactive ones
+    bool is_active_at_boot = false;
+};
+
+struct placement {
+    std::optional<logical_volume> logical;  // also if the volume is a part of one
+    std::string fence_agent;                // the one that reserves the LUN; usually empty
+};
+
+}  // namespace diskhb::volume

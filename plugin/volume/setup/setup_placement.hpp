@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What a plan makes of the places of its volumes. Pure functions.
+#pragma once
+
+#include "plugin/setup/plan_round.hpp"
+
+namespace diskhb::volume {
+
+// Gives a problem to each empty volume in an unsafe place. One that is formatted may be in use, so
+// the set-up must still repair its cluster, and add nodes to it.
+void rule_out_unsafe(cli::surveyed_volumes& volumes);
+
+void describe_placements(cli::plan_round& round);
+
+}  // namespace diskhb::volume

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/volume/tools/placement_reader.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <filesystem>
+#include <set>
+#include <sstream>
+#include <utility>
+
+#include "base/content_of.hpp"
+#include "base/printable.hpp"
+
+namespace diskhb::volume {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::chrono::seconds lvs_timeout{20};
+// The uuid in device-mapper is this prefix, the uuid of the group, and that of the logical volume.
+constexpr std::string_view lvm_prefix = "LVM-";
+constexpr std::size_t lvm_uuid_bytes = 32;
+
+struct layers {
+    std::string logical_uuid;    // of the uppermost logical volume
+    std::set<std::string> luns;  // by WWID, since the fence agent may name another path
+};
+
+void descend(const fs::path& link, layers& found, unsigned depth) {
+    constexpr unsigned depth_max = 8;
+    std::error_code error;
+    auto device = fs::canonical(link, error);
+    if (error || depth > depth_max) {
+        return;
+    }
+    // A reservation covers all partitions.
+    if (fs::exists(device / "partition", error)) {
+        device = device.parent_path();
+    }
+    const auto uuid = first_line(device / "dm/uuid");
+    if (found.logical_uuid.empty() && uuid.starts_with(lvm_prefix) &&
+        uuid.size() >= lvm_prefix.size() + 2 * lvm_uuid_bytes) {
+        found.logical_uuid = uuid.substr(lvm_prefix.size() + lvm_uuid_bytes, lvm_uuid_bytes);
+    }
+    bool is_lowest = true;
+    for (const auto& below : fs::directory_iterator(device / "slaves", error)) {
+        is_lowest = false;
+        descend(below.path(), found, depth + 1);
+    }
+    if (is_lowest) {
+        const auto wwid = first_line(device / "device/wwid");
+        found.luns.insert(wwid.empty() ? device.string() : wwid);
+    }
+}
+
+layers layers_of(const std::string& path, const placement_sources& sources) {
+    layers found;
+    if (const auto number = sources.number_of(path); !number.empty()) {
+        descend(fs::path(sources.sys_root) / "dev/block" / number, found, 0);
+    }
+    return found;
+}
+
+// When an agent unfences this node, it writes a line that begins with the path for each device.
+// The CIB would not tell of those that fence_scsi finds by itself. Debian's fence_scsi writes its
+// file beside the folder, as /run/cluster.dev.
+std::string agent_that_reserves(const layers& ours, const placement_sources& sources) {
+    for (const auto& [agent, file] :
+         {std::pair("fence_scsi", "/fence_scsi.dev"), std::pair("fence_scsi", ".dev"),
+          std::pair("fence_mpath", "/mpath.devices")}) {
+        std::istringstream lines(content_of(sources.fence_folder + file));
+        for (std::string line; std::getline(lines, line);) {
+            const auto theirs = layers_of(line.substr(0, line.find('\t')), sources);
+            if (std::ranges::find_first_of(theirs.luns, ours.luns) != theirs.luns.end()) {
+                return agent;
+            }
+        }
+    }
+    return {};
+}
+
+// In the order that logical_volume_in() expects.
+constexpr const char* lvs_fields =
+    "lv_uuid,vg_name,lv_name,lv_layout,lv_role,vg_lock_type,vg_systemid,vg_tags,lv_count,"
+    "vg_autoactivation,lv_autoactivation,lv_skip_activation";
+constexpr std::size_t lvs_field_count = 12;
+
+logical_volume logical_volume_in(const daemon::program_result& listed, const std::string& wanted) {
+    logical_volume found;
+    // lvs also fails for a fault in another group, so its output counts first.
+    std::istringstream lines(listed.output);
+    for (std::string line; std::getline(lines >> std::ws, line);) {
+        std::istringstream rest(printable(line));
+        std::array<std::string, lvs_field_count> fields;
+        for (auto& field : fields) {
+            std::getline(rest, field, '|');
+        }
+        auto& [uuid, group, name, layout, role, lock_type, system_id, tags, count,
+               is_group_automatic, is_automatic, is_skipped] = fields;
+        std::erase(uuid, '-');
+        unsigned volumes = 0;
+        std::from_chars(count.data(), count.data() + count.size(), volumes);
+        if (uuid != wanted || volumes == 0 || is_skipped.empty()) {
+            continue;
+        }
+        return {.problem = "",
+                .group = group,
+                .name = name,
+                .layout = layout,
+                .role = role,
+                .lock_type = lock_type == "none" ? "" : lock_type,
+                .system_id = system_id,
+                .group_tags = tags,
+                .neighbours = volumes - 1,
+                .is_active_at_boot =
+                    is_group_automatic == "1" && is_automatic == "1" && is_skipped == "0"};
+    }
+    found.problem = listed.problem.empty() ? "lvs does not list it" : printable(listed.problem);
+    return found;
+}
+
+}  // namespace
+
+daemon::program_result list_logical_volumes() {
+    return daemon::run_one({{"lvs", "--readonly", "--foreign", "--shared", "--binary",
+                             "--noheadings", "--separator", "|", "--options", lvs_fields}},
+                           lvs_timeout);
+}
+
+placement placement_of(const std::string& path, const placement_sources& sources) {
+    const auto ours = layers_of(path, sources);
+    placement found;
+    found.fence_agent = agent_that_reserves(ours, sources);
+    if (!ours.logical_uuid.empty()) {
+        found.logical = logical_volume_in(sources.list(), ours.logical_uuid);
+    }
+    return found;
+}
+
+}  // namespace diskhb::volume
