@@ -63,12 +63,12 @@ struct node_note {
     bool knows_closing = false;                // its diskhbd accepts services = "close"
     bool is_ring_closed = false;               // that is why it stands back
     std::vector<std::string> relay_actions{};  // those in `relay` that its record has too
-    std::vector<unsigned> withheld_rings{};    // links of rings that diskhbd itself holds back
+    std::vector<unsigned> storage_faults{};    // links of the rings that their storage stops
 };
 BOOST_DESCRIBE_STRUCT(node_note, (),
                       (ring_use, choice, ring_stands_back, problems, check, late, knows_services,
                        faulty, copy_fault, relay, lost_links, knows_closing, is_ring_closed,
-                       relay_actions, withheld_rings))
+                       relay_actions, storage_faults))
 
 struct setup_output : command_output {
     std::string state;       // "planned", "running", "waiting", "done", "failed"

@@ -289,8 +289,9 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
         // The error of a ring that runs is about a receive volume, or a peer's slot.
         note.problems.push_back(ring.state == "running" ? ring.error : "");
         note.problems.push_back(ring.interface_error.value_or(""));
-        if (ring.state == "refused" || ring.state == "watching_slot") {
-            note.withheld_rings.push_back(ring.link);
+        // Otherwise diskhbd itself holds the ring back, and its reason has the remedy.
+        if (ring.state != "refused" && ring.state != "watching_slot" && !problem_of(ring).empty()) {
+            note.storage_faults.push_back(ring.link);
         }
         if (note.copy_fault.empty()) {
             note.copy_fault = copy_fault_of(ring);

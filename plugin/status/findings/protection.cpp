@@ -361,8 +361,8 @@ class cluster_judge {
         if (ring.interface.empty()) {  // diskhbd does not answer
             return {error, text, "diskhb setup --apply starts it", "ring"};
         }
-        // The storage then works, and diskhbd's reason, as about the key, has its own remedy.
-        if (std::ranges::count(note_from(node_id).withheld_rings, ring.link) != 0) {
+        // An earlier version does not say, and no remedy is better than a wrong one.
+        if (std::ranges::count(note_from(node_id).storage_faults, ring.link) == 0) {
             return {error, text, "", "storage"};
         }
         return {error, text.substr(0, text.find_last_not_of('.') + 1), "check its storage",

@@ -582,6 +582,15 @@ TEST(one_judgement, blames_the_storage_by_the_state_of_the_ring_not_by_its_words
     EXPECT_TRUE(reason_with("volume_lost", "Gone.").ends_with(": Gone; check its storage"));
 }
 
+TEST(one_judgement, blames_no_storage_of_a_node_that_is_too_old_to_say) {
+    auto input = good_setup();
+    input.status->rings[0].state = "refused";
+    input.status->rings[0].error = "Copy the key.";
+    auto picture = picture_of(input);
+    picture.notes.at(1) = {};
+    EXPECT_TRUE(judge_cluster(picture).reason.ends_with("is refused: Copy the key."));
+}
+
 TEST(one_judgement, a_volume_behind_the_network_protects_nothing) {
     auto input = good_setup();
     input.users.volumes = {{"/dev/x", {{"iSCSI", "192.0.2.9", answer::yes}}}};
