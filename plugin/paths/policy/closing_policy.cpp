@@ -343,15 +343,22 @@ evidence_reason closing_policy::follow_evidence(const moment& at) {
     if (is_arriving_) {
         return evidence_reason::arriving;
     }
+    const time within_grace =
+        std::max(unproven_for_, std::min<time>(unproven_for_ + passed, grace));
     if (!may_harm) {
-        unproven_for_ -= std::min(unproven_for_, passed / forgiven_part);
+        // Beside a standby, a silent split counts only once knet has found it too. The grace must
+        // not come on top of that wait.
+        const bool awaits_knet = input.lacks_subnet && !at.needs_evidence;
+        unproven_for_ = awaits_knet
+                            ? within_grace
+                            : unproven_for_ - std::min(unproven_for_, passed / forgiven_part);
         return why_no_harm(evidence.verdict);
     }
     // The disk would give its vote to either half, and so perhaps to the one without clients.
     const bool is_toss =
         at.settings.arbiter == quorum_arbiter::disk && evidence.rank == tie_rank::unranked;
     if ((waits || is_toss) && evidence.verdict != split_verdict::uncarried_subnet) {
-        unproven_for_ = std::max(unproven_for_, std::min<time>(unproven_for_ + passed, grace));
+        unproven_for_ = within_grace;
         return waits ? evidence_reason::awaits_port : evidence_reason::halves_are_unranked;
     }
     return follow_harm(at, cause, passed);

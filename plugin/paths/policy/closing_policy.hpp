@@ -37,6 +37,7 @@ struct closing_input {
     bool has_network = false;  // knet has one to any node
     bool hears_others = false;
     bool is_drill = false;
+    bool lacks_subnet = false;  // a split would close the ring, since `peers` does not replace one
 };
 
 // Whether anything would start the services of a lost node elsewhere.

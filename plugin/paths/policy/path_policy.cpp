@@ -253,6 +253,9 @@ void path_policy::weigh_partitions(const moment& at, const path_view& view, clos
         }
     }
     const bool counts_subnets = needs_all_subnets(at.rules, at.input.manager);
+    input.lacks_subnet = counts_subnets && std::ranges::any_of(joined, [](const auto& each) {
+                             return split_report_of(each.second).has_uncarried_subnet;
+                         });
     if (!input.apart.empty()) {
         input.evidence =
             weigh_split(at.rules, joined, at.input.votes, decision_.blamed, counts_subnets);

@@ -343,6 +343,28 @@ TEST(evidence, needs_all_subnets_of_the_nodes_under_pacemaker) {
     }
 }
 
+// The probes find the loss of the subnet, but only knet finds the split.
+TEST(evidence, of_a_lost_subnet_closes_in_time_beside_a_standby) {
+    for (const bool lasts : {true, false}) {
+        closing_world world(2, {shared});
+        world.use(service_rule::by_host, manager_state::pacemaker_busy);
+        world.knet_delay = 1500ms;  // with the default token
+        world.lans[0].nics[1] = silent;
+        world.run(700ms);
+        world.distort = [](unsigned node, own_network& found) {
+            found.has_uncarried_subnet = node == 1;
+        };
+        if (lasts) {
+            world.run(bound - 700ms);
+            EXPECT_TRUE(world.choice(1, 2).is_shut && world.choice(2, 1).is_shut);
+        } else {
+            world.run(500ms);  // until the route is set
+            world.distort = {};
+            EXPECT_TRUE(world.stays_whole(60s));
+        }
+    }
+}
+
 TEST(evidence, on_proxmox_is_about_the_guests) {
     for (const auto manager : {manager_state::proxmox, manager_state::pacemaker_alone}) {
         lan guests;
