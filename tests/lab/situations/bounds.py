@@ -30,8 +30,8 @@ def bound_s(situation, has_moved):
     """How much longer than in the control a client may wait because of the fault."""
     if situation.is_planned:
         return SLACK_S
-    # Without its resource the standby cannot act, so the ring closes.
-    if situation.standby == "yes" and situation.change != "cib":
+    # The ring closes in spite of the standby if that lacks its resource, or if diskhbd can set no route for `peers`.
+    if situation.standby == "yes" and situation.change != "cib" and situation.sensor not in ("stale", "blind"):
         return SLACK_S + (_standby_s(situation) if has_moved else 0)
     return SLACK_S + CLOSING_S + (situation.token_s if situation.fault == "loss" else 0) + _late_close_s(situation)
 

@@ -80,7 +80,8 @@ class Rules(Judging):
 
     def test_the_bound_of_the_standby_follows_the_stops_and_ends_at_the_deadline(self):
         for line, bound_s in (("", 2), ("services=several", 8), ("services=slow", 18.6), ("services=needs-network", 18.6),
-                              ("services=hanging cluster=three", 20), ("services=slow change=token", 34), ("services=slow change=cib", 4)):
+                              ("services=hanging cluster=three", 20), ("services=slow change=token", 34), ("services=slow change=cib", 4),
+                              ("services=slow sensor=stale", 4), ("sensor=blind", 4), ("sensor=no-probes", 2)):
             self.assert_bound(f"{line} standby=yes", bound_s)
 
     def test_slow_stops_excuse_nothing_for_a_service_that_stays(self):
