@@ -51,7 +51,7 @@ set(single_threaded
     quorum/lease/poll_plan_test.cpp quorum/lease/timeouts_doc_test.cpp
     quorum/lease/volume_agreement_test.cpp quorum/lease/withdrawal_test.cpp
     quorum/volume/mismatch_file_test.cpp quorum/vote/word_exchange_test.cpp
-    host/address_conflict_test.cpp config/ring_config_test.cpp
+    host/address_conflict_test.cpp host/network_record_test.cpp config/ring_config_test.cpp
     diskhbd/node_list_test.cpp traffic/route_config_test.cpp
     diskhbd/running_addresses_test.cpp
     sensor/running_settings_test.cpp paths/nodes_on_ring_test.cpp

@@ -42,6 +42,11 @@ TEST_F(mismatch_file_test, farewells_reach_only_the_next_daemon) {
     EXPECT_TRUE(take_farewells(path_).empty());
 }
 
+TEST_F(mismatch_file_test, farewells_of_earlier_releases_are_read) {
+    std::ofstream(path_) << "0000000000000007 fedcba9876543210\n";  // as since 0.3.0
+    EXPECT_EQ(take_farewells(path_), (std::set<std::uint64_t>{7, 0xfedcba9876543210}));
+}
+
 TEST_F(mismatch_file_test, outlives_the_daemon) {
     mismatch_file first(path_);
     EXPECT_EQ(first.content(), volume_mismatch{});
