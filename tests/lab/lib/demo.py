@@ -27,6 +27,7 @@ SIZE = 1024
 AROUND_S = 2
 LOSS_PERCENT, LOSS_S = 10, 5
 PAUSE_LIMIT_MS = 1000
+SHORT_STALL_MS = 250  # diskhbd duplicates no packet that is later, so a lost token waits for Corosync's repetition
 DAMAGE = ("cpg_duplicated", "cpg_reordered", "cpg_corrupt")
 FAULTS = ("cpg_lost", *DAMAGE)
 
@@ -125,7 +126,8 @@ def results_with_stall(lab, stream, stalls):
     """Also says whether the machine stood still during the longest pause."""
     results = results_of(lab, stream)
     gap_at = stream.verdict()["longest_gap_at"]
-    return {**results, "machine_stall": stalls.during(gap_at, min(gap_at + results["longest_gap_ms"] / 1000, time.monotonic()))}
+    gap = gap_at, min(gap_at + results["longest_gap_ms"] / 1000, time.monotonic())
+    return {**results, "machine_stall": stalls.during(*gap), "short_stall": stalls.during(*gap, SHORT_STALL_MS)}
 
 
 def show_status(node, screen, lines=None):
@@ -252,9 +254,12 @@ def summary(result, screen):
     limit_ms = result["longest_gap_limit_ms"]
     slow = [part for part in (result, result.get("lossy")) if part and part["longest_gap_ms"] > limit_ms]
     for part in slow:
-        screen.say(screen.bad(f"It paused for {part['longest_gap_ms']:.0f} ms; the limit is {limit_ms} ms."))
+        fault = "cut" if part is result else "loss"
+        screen.say(screen.bad(f"It paused for {part['longest_gap_ms']:.0f} ms in the run with the {fault}; the limit is {limit_ms} ms."))
         if part["machine_stall"]:
             screen.say(f"The machine stalled meanwhile: {part['machine_stall']}.")
+        elif part.get("short_stall"):
+            screen.say(f"A short stall may have cost a token, but excuses nothing: {part['short_stall']}.")
     return is_whole and all(part["machine_stall"] for part in slow)
 
 
