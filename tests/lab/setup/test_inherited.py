@@ -2,7 +2,7 @@
 """A cluster that an earlier version has set up and drilled gets this version node by node. All that it has stored must
 stay in use, unchanged. Then it follows the changelog's advice on last-man-standing.
 
-    test_inherited.py [0.1.0 | 0.2.0]"""
+    test_inherited.py [0.1.0 | 0.2.0 | 0.3.0 | 0.4.0 | 0.5.0]"""
 import glob
 import json
 import re
@@ -79,8 +79,10 @@ def set_up_by_hand(lab):
 
 def upgrade(lab, node):
     use_programs(node, f"{lab.build()}/bin")
-    for unit in UNITS:
-        node.run(["systemctl", "restart", unit])
+    # As the package does. Only the administrator restarts diskhb-quorumd.
+    shell(node, "systemctl restart diskhb-watch; systemctl restart diskhbd")
+    typed(node, "check", "--local")
+    node.run(["systemctl", "restart", "diskhb-quorumd"])
     wait_for_vote(lab)
 
 
