@@ -287,7 +287,7 @@ add_lab_test(PACEMAKER 900 pacemaker/test_setup.py pcs crm)
 
 add_lab_test(STREAMS 3000 setup/test_changes.py "1 200 10")
 add_lab_test(STREAMS 600 setup/test_guests.py IN law)
-add_lab_test(STREAMS 1800 setup/test_inherited.py - 0.1.0)
+add_lab_test(STREAMS 1800 setup/test_inherited.py - 0.1.0 0.5.0)
 add_lab_test(WAITS 600 setup/test_interrupted.py "3 refusals" "3 n1 voting" IN tools)
 add_lab_test(WAITS 600 setup/test_interrupted.py "3 reboot" "3 removal")
 add_lab_test(WAITS 1800 setup/test_interrupted.py "2 n1" "3 n1" "2 n2" "3 n2" "2 setup" "3 setup" IN soak)
