@@ -80,9 +80,10 @@ class Line:
 class Guest:
     """One machine. Its disks are layers above the image's, or above those of a machine that was saved."""
 
-    def __init__(self, name, folder, image, memory, saved=None, second=None):
+    def __init__(self, name, folder, image, memory, saved=None, second=None, networks=None):
         self.name, self.folder, self.image, self.memory = name, folder, image, memory
         self.number = NUMBERS[name]
+        self.networks = networks or range(NETWORKS)  # of eth0, eth1 and so on; a card has the number of its network
         self.saved = f"{saved}/{name}.state" if saved else None
         self.process = None
         self.held = bool(saved)  # paused by us, not for want of a processor
@@ -114,9 +115,9 @@ class Guest:
                         "-device", f"virtserialport,chardev={port},name={port}"]
         for disk in self.disks:
             command += ["-drive", f"file={disk},format=qcow2,if=virtio,cache=unsafe"]
-        for card in range(NETWORKS):
+        for card in self.networks:  # LACP bundles only cards that state their speed
             command += ["-netdev", f"tap,id=net{card},ifname={self.name}-{card},script=no,downscript=no", "-device",
-                        f"virtio-net-pci,id=card{card},netdev=net{card},mac=52:54:00:00:{card:02x}:{self.number:02x}"]
+                        f"virtio-net-pci,id=card{card},netdev=net{card},speed=1000,duplex=full,mac=52:54:00:00:{card:02x}:{self.number:02x}"]
         if self.saved:
             command += ["-incoming", f"exec:cat {self.saved}"]
             self.saved = None  # after a power cut it boots
@@ -129,7 +130,7 @@ class Guest:
             time.sleep(0.05)
         self.monitor, self.agent = Line(self.path("qmp")), Line(self.path("org.qemu.guest_agent.0"))
         self.monitor.ask("qmp_capabilities")
-        for card in range(NETWORKS):
+        for card in self.networks:
             subprocess.run(["ip", "link", "set", f"{self.name}-{card}", "master", f"net{card}", "up"], check=True)
         threading.Thread(target=self.listen, daemon=True).start()
 

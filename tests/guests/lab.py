@@ -110,6 +110,8 @@ def together(*actions):
 
 
 class Lab:
+    NETWORKS_OF = {}  # the guests that have other cards than the usual three
+
     def __init__(self, folder, image):
         """The guests see `folder`/share as /share."""
         self.folder, self.image = folder, image
@@ -117,7 +119,8 @@ class Lab:
         shutil.copy(f"{HERE}/witness", f"{folder}/share")
         # A network namespace of its own: nothing leaves it, and it goes with the last process.
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-        for card in range(NETWORKS):
+        for card in set(range(NETWORKS)).union(*self.NETWORKS_OF.values()):
+            subprocess.run(["ip", "link", "delete", f"net{card}"], check=False, stderr=subprocess.DEVNULL)  # of an earlier lab
             subprocess.run(["ip", "link", "add", f"net{card}", "type", "bridge"], check=True)
             subprocess.run(["ip", "link", "set", f"net{card}", "up"], check=True)
 
@@ -126,9 +129,10 @@ class Lab:
         Their clocks run `slowdown` times slower than the host's."""
         self.close()
         pace.slow_down(slowdown)
-        self.array = Guest("array", self.folder, self.image, 384, saved, second="1G")
+        self.array = Guest("array", self.folder, self.image, 384, saved, second="1G", networks=self.NETWORKS_OF.get("array"))
         # With 768 MiB, a node of Debian 13 thrashes when pcsd runs beside Pacemaker.
-        self.n1, self.n2 = (Guest(name, self.folder, self.image, 1536, saved) for name in ("n1", "n2"))
+        self.n1, self.n2 = (Guest(name, self.folder, self.image, 1536, saved, networks=self.NETWORKS_OF.get(name))
+                            for name in ("n1", "n2"))
         self.nodes = (self.n1, self.n2)
         self.guests = (self.array, self.n1, self.n2)
         for guest in self.guests:
