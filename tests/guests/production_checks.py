@@ -3,7 +3,9 @@
 
 import contextlib
 import dataclasses
+import os
 import re
+import shutil
 
 from client import Client, gets_page, is_refused
 from cluster import STORAGE, Failed, expect, journal, last, members, now, reports, shared_time, steady, without
@@ -87,9 +89,8 @@ def starts(node, since):
     return sum(has and not before for before, has in zip(had, had[1:]))
 
 
-def fencings(lab, since):
+def fencings(lines):
     """The node that executes a fencing logs its result."""
-    lines = [line for node in lab.nodes for line in journal(node, f"-t pacemaker-fenced --since={since[node]}")]
     return sorted(re.findall(r"Operation '(?:off|reboot)' \[\d+\].* targeting (\w+) using fencing returned 0", "\n".join(lines)))
 
 
@@ -111,17 +112,23 @@ def play(lab, snapshot, fault, has_guest=True):
         began = pace.now()
         fault(lab)
         by_hand, whole_after = repair(lab, (web, guest), has_diskhb)
+    options = "-o short-precise -t kernel -t corosync -t diskhbd -t pacemaker-fenced -t pacemaker-controld"
+    lines = sum(together(*(lambda node=node: journal(node, f"{options} --since={since[node]}") for node in lab.nodes)), [])
     left = [at - began for node in lab.nodes for at, said in reports(node, began) if said["members"] != [1, 2]]
     outcome = Outcome(
         web.unserved(began), guest.unserved(began), shared_time(lab, began, lambda one, other: holds(one) and holds(other)),
-        min(left, default=None), fencings(lab, since), sum(starts(node, began) for node in lab.nodes), by_hand, whole_after)
+        min(left, default=None), fencings(lines), sum(starts(node, began) for node in lab.nodes), by_hand, whole_after)
     if lab.logs:
-        lab.keep_logs(f"{lab.logs}/{fault.__name__}-{snapshot}")
+        os.makedirs(lab.logs, exist_ok=True)
+        with open(f"{lab.logs}/{fault.__name__}-{snapshot}{'' if has_guest else '-no-guest'}.log", "w", encoding="utf-8") as log:
+            print(outcome, *lines, sep="\n", file=log)
     return outcome
 
 
 def compare(lab, fault, snapshot="diskhb", has_guest=True, must_stay=False):
     """Returns both outcomes as text. Fails if that with diskhb is worse, or if it has not kept its members and `must_stay`."""
+    if snapshot == "relay" and not os.path.isdir(f"{lab.state}-relay"):
+        set_up_from(lab, "diskhb", "--relay", "relay")
     if fault not in lab.controls:
         lab.controls[fault] = play(lab, "control", fault)
     control, ours = lab.controls[fault], play(lab, snapshot, fault, has_guest)
@@ -135,11 +142,13 @@ def compare(lab, fault, snapshot="diskhb", has_guest=True, must_stay=False):
 
 def host(lab):
     """The production hosts are made, and set up as the README says: nothing moves, and the client does not notice"""
+    for old in ("diskhb", "relay"):
+        shutil.rmtree(f"{lab.state}-{old}", ignore_errors=True)
     lab.start()
     make_hosts(lab)
     make_cluster(lab)
     lab.save(f"{lab.state}-control")
-    return "; ".join(set_up_from(lab, *each) for each in (("control", "", "diskhb"), ("diskhb", "--relay", "relay")))
+    return set_up_from(lab, "control", "", "diskhb")
 
 
 def set_up_from(lab, before, options, after):
@@ -150,9 +159,9 @@ def set_up_from(lab, before, options, after):
         took = set_up(lab, options)
     steady(lab, began)
     figure = f"{after}: protected after {took:.0f} s, {web.unserved(began):.1f} s unserved"
+    lab.save(f"{lab.state}-{after}")  # the faults can be judged in any case
     if web.unserved(began) > SLACK or any(starts(node, began) for node in lab.nodes):
         raise Failed(f"the set-up has disturbed the service; {figure}")
-    lab.save(f"{lab.state}-{after}")
     return figure
 
 
