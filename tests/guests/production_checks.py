@@ -29,7 +29,8 @@ class Outcome:
 
     unserved: float
     guest_unserved: float
-    on_both: float  # the address, the mount or nginx
+    address_on_both: float
+    on_both: float  # any part of the group. fence_scsi does not wait until the fenced node has stopped it
     left_after: float | None  # when Corosync first missed a node
     fenced: list
     starts: int  # of the address, on any node
@@ -41,7 +42,8 @@ class Outcome:
             f"{self.unserved:.1f} s unserved", f"guest {self.guest_unserved:.1f} s",
             "no split" if self.left_after is None else f"split after {self.left_after:.1f} s",
             self.fenced and f"{' and '.join(self.fenced)} fenced", self.starts and f"started {self.starts}x",
-            self.on_both and f"ON BOTH for {self.on_both:.1f} s", self.by_hand and f"{' and '.join(self.by_hand)} started by hand",
+            self.address_on_both and f"ADDRESS ON BOTH for {self.address_on_both:.1f} s",
+            self.on_both and f"parts of the group on both for {self.on_both:.1f} s", self.by_hand and f"{' and '.join(self.by_hand)} started by hand",
             "NOT WHOLE" if self.whole_after is None else f"whole after {self.whole_after:.0f} s")))
 
 
@@ -53,7 +55,8 @@ def breaches(control, ours):
         ("a further fencing", any(ours.fenced.count(name) > control.fenced.count(name) for name in ours.fenced)),
         ("a further start", ours.starts > control.starts),
         ("a further start by hand", set(ours.by_hand) - set(control.by_hand)),
-        ("on two nodes", ours.on_both),
+        ("the address is on two nodes", ours.address_on_both),
+        ("the group is longer on two nodes", ours.on_both > (control.on_both and control.on_both + bound)),
         ("not whole after the repair", ours.whole_after is None)) if is_breach]
 
 
@@ -67,8 +70,8 @@ def is_whole(lab):
 
 
 def repair(lab, clients, has_diskhb):
-    """Waits until the cluster is whole. Returns the nodes whose Pacemaker has ended, as it does when it learns of its own
-    fencing, and the seconds, or None."""
+    """Does what an administrator must, and waits until the cluster is whole. Returns the nodes whose Pacemaker has ended, as
+    it does when it learns of its own fencing, and the seconds, or None."""
     began, by_hand = pace.now(), []
 
     def is_repaired():
@@ -76,6 +79,11 @@ def repair(lab, clients, has_diskhb):
             if node.name not in by_hand and node.call("pidof pacemakerd")[0]:
                 by_hand.append(node.name)
                 node.run("systemctl start pacemaker")
+        # Pacemaker does not unfence a node that returns without a restart, also without diskhb.
+        keys = lab.registered()
+        for node in lab.nodes:
+            if not keys[node.name] and members(lab):
+                node.call(f"stonith_admin --unfence {node.name} --timeout 20")
         return all(client.is_served() for client in clients) and is_whole(lab)
     took = within(REPAIR_MOST, is_repaired, step=3)
     if took is not None and has_diskhb:
@@ -116,7 +124,8 @@ def play(lab, snapshot, fault, has_guest=True):
     lines = sum(together(*(lambda node=node: journal(node, f"{options} --since={since[node]}") for node in lab.nodes)), [])
     left = [at - began for node in lab.nodes for at, said in reports(node, began) if said["members"] != [1, 2]]
     outcome = Outcome(
-        web.unserved(began), guest.unserved(began), shared_time(lab, began, lambda one, other: holds(one) and holds(other)),
+        web.unserved(began), guest.unserved(began), shared_time(lab, began, lambda one, other: one["address"] and other["address"]),
+        shared_time(lab, began, lambda one, other: holds(one) and holds(other)),
         min(left, default=None), fencings(lines), sum(starts(node, began) for node in lab.nodes), by_hand, whole_after)
     if lab.logs:
         os.makedirs(lab.logs, exist_ok=True)
