@@ -65,7 +65,7 @@ def is_whole(lab):
     if not members(lab) or sum(last(node)["address"] for node in lab.nodes) != 1 or set(lab.registered().values()) != {2}:
         return False
     state = lab.n2.call("crm_mon -1")[1]
-    return ("Online: [ n1 n2 ]" in state and state.count("Started") == 4 and
+    return ("Online: [ n1 n2 ]" in state and len(re.findall(r"\):\s+Started n[12]$", state, re.M)) == 4 and
             all(together(*(lambda node=node: is_bundled(node) and has_all_paths(node) for node in lab.nodes))))
 
 
