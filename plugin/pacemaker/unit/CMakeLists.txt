@@ -8,7 +8,7 @@ pkg_check_modules(glib REQUIRED IMPORTED_TARGET glib-2.0)
 # It frees Pacemaker's XML with free_xml(), as sbd does: Pacemaker 3 deprecates that, and has no
 # other public function for it.
 add_library(diskhb_cib_connection STATIC cib_connection.cpp)
-target_include_directories(diskhb_cib_connection PRIVATE ${PROJECT_SOURCE_DIR})
+target_include_directories(diskhb_cib_connection PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/diskhb)
 target_link_libraries(diskhb_cib_connection PUBLIC diskhb_flags PkgConfig::pacemaker_api PkgConfig::glib)
 
 add_executable(diskhb-pacemaker-state pacemaker_state.cpp)

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <filesystem>
-#include <ranges>
 
 #include "device/volume_format.hpp"
 #include "diskhb/node_options.hpp"
@@ -245,7 +244,9 @@ void rule_out_swapped(plan_facts& input) {
 void look_at_placements(plan_facts& input, const formatted_volumes& formatted) {
     auto& volumes = input.volumes;
     auto paths = input.wish.all_volumes();
-    std::ranges::copy(formatted | std::views::keys, std::back_inserter(paths));
+    for (const auto& each : formatted) {
+        paths.push_back(each.first);
+    }
     for (const auto& path : paths) {
         if (!volumes.problems.contains(path) && !volumes.placements.contains(path)) {
             volumes.placements[path] = volume::placement_of(path);
