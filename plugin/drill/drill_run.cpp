@@ -183,8 +183,8 @@ class drill_run {
                      "the drill has passed, but Corosync has not delivered the "
                      "result to the nodes; repeat the drill");
             }
-        } else if (command_.is_scheduled && session_.agent().participant().has_yielded()) {
-            skip("this node " + session_.agent().participant().problem());
+        } else if (command_.is_scheduled && session_.agent().drills().participant().has_yielded()) {
+            skip("this node " + session_.agent().drills().participant().problem());
         } else if (script_) {
             advance();
         } else {
@@ -212,7 +212,7 @@ class drill_run {
         if (const auto members = session_.agent().members().size(); members > asked_members_) {
             asked_members_ = members;
             asked_at_ = now;
-            session_.agent().run({drill::send_to_group{drill::view_request{token_}}});
+            session_.agent().send(drill::view_request{token_});
             return;
         }
         const bool all_have_answered = facts_.views.size() >= facts_.conf.nodes.size();
@@ -300,14 +300,14 @@ class drill_run {
         print_progress(fmt::format("it is safe; {} nodes exchange test messages for {} s",
                                    plan.participants.size(),
                                    std::chrono::floor<seconds>(plan.before).count()));
-        session_.agent().run(script_->start(steady::now()));
+        session_.agent().drills().run(script_->start(steady::now()));
     }
 
     void advance() {
         record_.trace->on_state(session_.state(), steady::now());
         const auto before = script_->stage();
-        session_.agent().run(
-            script_->tick(session_.state(), session_.agent().participant(), steady::now()));
+        session_.agent().drills().run(
+            script_->tick(session_.state(), session_.agent().drills().participant(), steady::now()));
         if (script_->stage() == before) {
             return;
         }
@@ -344,7 +344,7 @@ class drill_run {
         }
         // The command ends when this message comes back: then it also reaches the other nodes.
         passed_at_ = steady::now();
-        session_.agent().run({drill::send_to_group{drill::drill_passed{drill_id_}}});
+        session_.agent().send(drill::drill_passed{drill_id_});
     }
 
     void fail(int exit_code, const std::string& problem) {

@@ -124,7 +124,7 @@ void cluster_session::take(const watch::interconnect_input& input) {
         }
     }
     if (agent_) {
-        agent_->on_events(events);
+        agent_->drills().on_events(events);
     }
     set_pace();
 }
@@ -134,7 +134,7 @@ void cluster_session::set_pace() {
                           std::ranges::all_of(state().others, [](const watch::node_view& node) {
                               return !node.is_member || (node.on_network && node.on_ring);
                           });
-    const bool has_drill = agent_ && agent_->participant().is_active();
+    const bool has_drill = agent_ && agent_->drills().participant().is_active();
     if (client_) {
         client_->set_resting(is_whole && !has_drill && handlers_.is_covered &&
                              handlers_.is_covered());

@@ -106,10 +106,10 @@ class question {
                 since_ = steady::now();
                 const auto request = first_record_request(token_, span_);
                 records_ = record_collector(request);
-                session_.agent().run({drill::send_to_group{request}});
-                session_.agent().run({drill::send_to_group{drill::view_request{token_}}});
+                session_.agent().send(request);
+                session_.agent().send(drill::view_request{token_});
                 if (with_checks_) {
-                    session_.agent().run({drill::send_to_group{drill::check_request{token_}}});
+                    session_.agent().send(drill::check_request{token_});
                 }
             } else if (waited > membership_timeout) {
                 session_.stop();
@@ -125,7 +125,7 @@ class question {
                 return owes_check(each.first, each.second);
             });
         if (const auto request = records_.next_request(members)) {
-            session_.agent().run({drill::send_to_group{*request}});
+            session_.agent().send(*request);
         }
         const bool has_records =
             !records_.is_waiting() || waited > (span_.age_ms ? history_timeout : services_timeout);
