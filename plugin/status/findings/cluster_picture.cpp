@@ -14,7 +14,6 @@
 #include "plugin/text/path_text.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/traffic/relay/findings/relay_check.hpp"
-#include "plugin/volume/findings/seal_check.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -143,23 +142,6 @@ std::string copy_fault_of(const control::ring_status& ring) {
     return error.empty() ? "" : "the copy to the other site fails: " + error;
 }
 
-// The medians cover a quarter of an hour, and so hide a volume that has just become slow.
-double slow_volume_ms_of(const control::ring_daemon_status& status) {
-    constexpr double slow_request_ms = 100;
-    constexpr double slow_lag_ms = 500;
-    double slowest_ms = 0;
-    for (const auto& ring : status.rings) {
-        const double request_ms = std::max({ring.io_pending_ms, ring.write_latency_us_p99 / 1000,
-                                            ring.read_latency_us_p99 / 1000});
-        slowest_ms = std::max(slowest_ms, request_ms >= slow_request_ms ? request_ms : 0);
-        for (const auto& peer : ring.peers) {
-            const double lag_ms = peer.lag_us_recent_most.value_or(0) / 1000;
-            slowest_ms = std::max(slowest_ms, lag_ms >= slow_lag_ms ? lag_ms : 0);
-        }
-    }
-    return slowest_ms;
-}
-
 std::vector<control::lost_link> lost_links_of(const control::ring_daemon_status& status,
                                               const corosync::link_report& links) {
     std::vector<control::lost_link> lost;
@@ -239,7 +221,8 @@ fault_list faults_of(const cluster_picture& picture) {
 
 drill::view view_of(const ring_answer& daemon, const corosync::link_report& links,
                     const std::vector<unsigned>& ring_links) {
-    const auto status = daemon.status.value_or(control::ring_daemon_status());
+    const control::ring_daemon_status none;
+    const auto& status = daemon.status ? *daemon.status : none;
     drill::view view;
     view.corosync = watch::corosync_state::running;
     std::vector<unsigned> rings = status.rings.empty() ? ring_links : std::vector<unsigned>();
@@ -332,9 +315,7 @@ void add_own_sight(cluster_picture& picture, const ring_answer& daemon,
     }
     picture.views[own] = view_of(daemon, links, ring_links);
     picture.notes[own] = note_of(daemon, links);
-    picture.unsealed = unsealed_rings(status);
     picture.ring_node_id = daemon.status ? status.node : own;
-    picture.slow_volume_ms = slow_volume_ms_of(status);
     picture.unloaded_rings = ring_links;
     std::erase_if(picture.unloaded_rings, [&](unsigned link) {
         return links.others.empty() || links.others.front().links.at(link).enabled;

@@ -35,7 +35,6 @@ struct cluster_picture {
     std::optional<finding> silence;  // why Corosync has not answered, or diskhbd was not asked
     std::vector<std::uint32_t> in_maintenance;
     std::vector<std::uint32_t> unseen;  // this node cannot read the volume that they write to
-    std::vector<finding> unsealed;      // of this node's volumes
     std::string evidence;               // see control::paths_status
     bool is_unfinished = false;         // a set-up or a removal
     bool wants_vote = false;            // corosync.conf has our quorum device
@@ -44,7 +43,6 @@ struct cluster_picture {
     std::vector<control::node_record> records;  // of the nodes that have told theirs
     history::present_story story;               // what they say; only for status and check
     std::uint32_t ring_node_id = 0;             // as diskhbd knows it, also without Corosync
-    double slow_volume_ms = 0;  // how slow this node has lately found it; 0: not slow
 
     std::string name(std::uint32_t node_id) const { return watch::name_of_node(node_id, names); }
     answer disk_vote(std::uint32_t node_id) const;

@@ -8,9 +8,27 @@
 #include "plugin/quorum/findings/quorum_waits.hpp"
 #include "plugin/text/table.hpp"
 #include "plugin/text/text.hpp"
+#include "plugin/volume/findings/seal_check.hpp"
 
 namespace diskhb::cli {
 namespace {
+
+// The medians cover a quarter of an hour, and so hide a volume that has just become slow.
+double slow_volume_ms_of(const control::ring_daemon_status& status) {
+    constexpr double slow_request_ms = 100;
+    constexpr double slow_lag_ms = 500;
+    double slowest_ms = 0;
+    for (const auto& ring : status.rings) {
+        const double request_ms = std::max({ring.io_pending_ms, ring.write_latency_us_p99 / 1000,
+                                            ring.read_latency_us_p99 / 1000});
+        slowest_ms = std::max(slowest_ms, request_ms >= slow_request_ms ? request_ms : 0);
+        for (const auto& peer : ring.peers) {
+            const double lag_ms = peer.lag_us_recent_most.value_or(0) / 1000;
+            slowest_ms = std::max(slowest_ms, lag_ms >= slow_lag_ms ? lag_ms : 0);
+        }
+    }
+    return slowest_ms;
+}
 
 using node_way = fault_kind;
 constexpr node_way by_network = fault_kind::no_network;
@@ -87,7 +105,7 @@ class cluster_judge {
         tell_story();
         state_.add(std::move(concerns_));
         state_.local_node_id = picture_.local_node_id;
-        state_.unsealed = picture_.unsealed;
+        state_.unsealed = unsealed_rings(picture_.daemon);
         state_.forbids_stop = would_stop_cost_quorum();
         return std::move(state_);
     }
@@ -494,11 +512,12 @@ class cluster_judge {
 
     // A slow volume delays knet's pings. Whether a firewall drops them, only the check can tell.
     std::string unconnected_fix(const std::string& otherwise) const {
-        return picture_.slow_volume_ms > 0
+        const double slow_ms = slow_volume_ms_of(picture_.daemon);
+        return slow_ms > 0
                    ? fmt::format(
                          "the volume is slow, and has lately taken up to {:.0f} ms: check "
                          "the storage and its load",
-                         picture_.slow_volume_ms)
+                         slow_ms)
                    : otherwise;
     }
 

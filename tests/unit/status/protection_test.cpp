@@ -291,7 +291,7 @@ TEST_F(protection_test, names_a_slow_volume_and_blames_no_firewall_without_evide
     daemon.status.emplace().rings.emplace_back().write_latency_us_p99 = 400'000;
     cluster_picture own;
     add_own_sight(own, daemon, {}, {1});
-    picture_.slow_volume_ms = own.slow_volume_ms;
+    picture_.daemon = own.daemon;
     EXPECT_THAT(first_line(), HasSubstr("the volume is slow, and has lately taken up to 400 ms"));
 }
 
