@@ -159,7 +159,7 @@ void add_nvme(const fs::path& disk, std::vector<path_silence>& found) {
     }
 }
 
-void add_paths(const fs::path& link, std::vector<path_silence>& found, unsigned depth) {
+void add_layers(const fs::path& link, std::vector<block_layer>& found, unsigned depth) {
     constexpr unsigned depth_max = 8;
     std::error_code error;
     auto disk = fs::canonical(link, error);
@@ -169,25 +169,36 @@ void add_paths(const fs::path& link, std::vector<path_silence>& found, unsigned 
     if (fs::exists(disk / "partition", error)) {
         disk = disk.parent_path();
     }
-    if (const auto slaves = entries_of(disk / "slaves", ""); !slaves.empty()) {
-        for (const auto& slave : slaves) {
-            add_paths(slave, found, depth + 1);
-        }
-    } else if (const auto session = above(disk, "session"); !session.empty()) {
-        found.push_back(of_iscsi(disk, session));
-    } else if (const auto port = above(disk, "rport-"); !port.empty()) {
-        found.push_back(of_fc(disk, port));
-    } else if (disk.filename().string().starts_with("nvme")) {
-        add_nvme(disk, found);
+    const auto slaves = entries_of(disk / "slaves", "");
+    found.push_back({disk, slaves.empty()});
+    for (const auto& slave : slaves) {
+        add_layers(slave, found, depth + 1);
     }
 }
 
 }  // namespace
 
+std::vector<block_layer> block_layers(const std::string& number, const std::string& sys_root) {
+    std::vector<block_layer> found;
+    if (!number.empty()) {
+        add_layers(fs::path(sys_root) / "dev/block" / number, found, 0);
+    }
+    return found;
+}
+
 std::vector<path_silence> path_silences(const std::string& number, const std::string& sys_root) {
     std::vector<path_silence> found;
-    if (!number.empty()) {
-        add_paths(fs::path(sys_root) / "dev/block" / number, found, 0);
+    for (const auto& [disk, is_lowest] : block_layers(number, sys_root)) {
+        if (!is_lowest) {
+            continue;
+        }
+        if (const auto session = above(disk, "session"); !session.empty()) {
+            found.push_back(of_iscsi(disk, session));
+        } else if (const auto port = above(disk, "rport-"); !port.empty()) {
+            found.push_back(of_fc(disk, port));
+        } else if (disk.filename().string().starts_with("nvme")) {
+            add_nvme(disk, found);
+        }
     }
     return found;
 }

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,6 +17,13 @@
 #include "plugin/volume/storage_facts.hpp"
 
 namespace diskhb::cli {
+
+struct block_layer {
+    std::filesystem::path disk;  // in sysfs; for a partition, the whole disk
+    bool is_lowest = false;
+};
+// The device "major:minor" and all devices below it, each before those on which it lies.
+std::vector<block_layer> block_layers(const std::string& number, const std::string& sys_root);
 
 // The network paths of a volume, including the paths of devices underneath partitions,
 // device-mapper and md. Empty for a local or virtual disk, or a file. `number` is "major:minor".

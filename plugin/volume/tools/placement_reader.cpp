@@ -4,18 +4,16 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <filesystem>
 #include <set>
 #include <sstream>
 #include <utility>
 
 #include "base/content_of.hpp"
 #include "base/printable.hpp"
+#include "plugin/volume/path_silence.hpp"
 
 namespace diskhb::volume {
 namespace {
-
-namespace fs = std::filesystem;
 
 constexpr std::chrono::seconds lvs_timeout{20};
 // The uuid in device-mapper is this prefix, the uuid of the group, and that of the logical volume.
@@ -27,37 +25,19 @@ struct layers {
     std::set<std::string> luns;  // by WWID, since the fence agent may name another path
 };
 
-void descend(const fs::path& link, layers& found, unsigned depth) {
-    constexpr unsigned depth_max = 8;
-    std::error_code error;
-    auto device = fs::canonical(link, error);
-    if (error || depth > depth_max) {
-        return;
-    }
-    // A reservation covers all partitions.
-    if (fs::exists(device / "partition", error)) {
-        device = device.parent_path();
-    }
-    const auto uuid = first_line(device / "dm/uuid");
-    if (found.logical_uuid.empty() && uuid.starts_with(lvm_prefix) &&
-        uuid.size() >= lvm_prefix.size() + 2 * lvm_uuid_bytes) {
-        found.logical_uuid = uuid.substr(lvm_prefix.size() + lvm_uuid_bytes, lvm_uuid_bytes);
-    }
-    bool is_lowest = true;
-    for (const auto& below : fs::directory_iterator(device / "slaves", error)) {
-        is_lowest = false;
-        descend(below.path(), found, depth + 1);
-    }
-    if (is_lowest) {
-        const auto wwid = first_line(device / "device/wwid");
-        found.luns.insert(wwid.empty() ? device.string() : wwid);
-    }
-}
-
+// A reservation covers all partitions of its LUN.
 layers layers_of(const std::string& path, const placement_sources& sources) {
     layers found;
-    if (const auto number = sources.number_of(path); !number.empty()) {
-        descend(fs::path(sources.sys_root) / "dev/block" / number, found, 0);
+    for (const auto& [disk, is_lowest] : cli::block_layers(sources.number_of(path), sources.sys_root)) {
+        const auto uuid = first_line(disk / "dm/uuid");
+        if (found.logical_uuid.empty() && uuid.starts_with(lvm_prefix) &&
+            uuid.size() >= lvm_prefix.size() + 2 * lvm_uuid_bytes) {
+            found.logical_uuid = uuid.substr(lvm_prefix.size() + lvm_uuid_bytes, lvm_uuid_bytes);
+        }
+        if (is_lowest) {
+            const auto wwid = first_line(disk / "device/wwid");
+            found.luns.insert(wwid.empty() ? disk.string() : wwid);
+        }
     }
     return found;
 }
