@@ -5,23 +5,21 @@
 
 namespace diskhb::daemon {
 
-std::string to_line(const control::json& value) { return control::json_text(value); }
-
 std::string error_reply(const std::string& error, int exit_code) {
-    return to_line(control::as_json(control::reply_head{false, error, exit_code, {}, {}}));
+    return control::json_text(control::as_json(control::reply_head{false, error, exit_code, {}, {}}));
 }
 
 std::string waiting_reply(const std::string& program, const std::string& waits_for) {
-    return to_line(control::as_json(control::reply_head{
+    return control::json_text(control::as_json(control::reply_head{
         false, program + " is waiting: " + waits_for, exit_no_daemon, DISKHB_VERSION, waits_for}));
 }
 
 std::string version_reply() {
-    return to_line(control::as_json(control::reply_head{true, {}, {}, DISKHB_VERSION, {}}));
+    return control::json_text(control::as_json(control::reply_head{true, {}, {}, DISKHB_VERSION, {}}));
 }
 
 std::string copied_reply(bool copied, std::chrono::nanoseconds took) {
-    return to_line(control::as_json(control::copy_reply{true, copied, to_ms(took)}));
+    return control::json_text(control::as_json(control::copy_reply{true, copied, to_ms(took)}));
 }
 
 }  // namespace diskhb::daemon

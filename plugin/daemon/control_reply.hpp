@@ -16,10 +16,6 @@ namespace diskhb::daemon {
 
 inline constexpr std::size_t request_bytes_max = 4096;
 
-// Serializes `value` without a line feed. Replaces invalid UTF-8 instead of throwing, since host
-// names and paths may contain arbitrary bytes.
-std::string to_line(const nlohmann::ordered_json& value);
-
 std::string error_reply(const std::string& error, int exit_code);
 std::string version_reply();
 // The reply to any request while the daemon is waiting to start: an error with the reason for

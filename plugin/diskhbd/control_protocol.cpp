@@ -133,11 +133,11 @@ std::string status_reply(const daemon_config& config, const control::node_list_s
     status.peers = peers;
     status.paths = paths;
     status.relay = relay;
-    return daemon::to_line(control::as_json(status));
+    return control::json_text(control::as_json(status));
 }
 
 std::string ping_reply(std::chrono::nanoseconds round_trip) {
-    return daemon::to_line(control::as_json(control::ping_reply{true, to_us(round_trip)}));
+    return control::json_text(control::as_json(control::ping_reply{true, to_us(round_trip)}));
 }
 
 std::string ping_error_reply(const boost::system::error_code& error, std::uint32_t node_id,

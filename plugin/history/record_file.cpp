@@ -10,7 +10,6 @@
 #include "base/content_of.hpp"
 #include "base/crc32c.hpp"
 #include "diskhb/error.hpp"
-#include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/json_message.hpp"
 #include "plugin/host/file.hpp"
 
@@ -38,7 +37,7 @@ std::string checksum_of(std::string_view text) {
 }
 
 std::string checked_line(const control::json& value) {
-    const auto text = daemon::to_line(value);
+    const auto text = control::json_text(value);
     return checksum_of(text) + text + "\n";
 }
 

@@ -64,7 +64,7 @@ std::string reply_of(const rules::network_outlook& outlook) {
             roles[std::to_string(node_id)] = static_cast<unsigned>(role);
         }
     }
-    return daemon::to_line(reply);
+    return control::json_text(reply);
 }
 
 }  // namespace

@@ -322,7 +322,7 @@ std::string quorum_status_reply(const quorum_config& config, const lease& state,
     status.faults = {counters.blocks_disappeared, counters.clock_standstills,
                      counters.grants_overruled};
     status.missing_safeguards = snapshot.missing_safeguards;
-    return daemon::to_line(control::as_json(status));
+    return control::json_text(control::as_json(status));
 }
 
 }  // namespace diskhb::quorumd

@@ -32,7 +32,7 @@ struct job_state {
 BOOST_DESCRIBE_STRUCT(job_state, (), (request, pid, output))
 
 void write_state(const job_state& state) {
-    replace_entry(state_path, daemon::to_line(control::as_json(state)), 0600);
+    replace_entry(state_path, control::json_text(control::as_json(state)), 0600);
 }
 
 job_state read_state() {

@@ -5,7 +5,6 @@
 
 #include <thread>
 
-#include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/json_message.hpp"
 #include "plugin/host/corosync_answer.hpp"
 
@@ -63,7 +62,7 @@ void team::persist(const std::function<corosync::error_code()>& call) {
 }
 
 void team::send(const team_message& message) {
-    const auto text = daemon::to_line(control::as_json(message));
+    const auto text = control::json_text(control::as_json(message));
     persist([&] { return group_.send(std::as_bytes(std::span(text))); });
 }
 

@@ -45,7 +45,7 @@ std::string encode(const copy_message& message) {
     if (message.is_reply) {
         object["error"] = message.error.substr(0, copy_message_bytes_max / 4);
     }
-    return daemon::to_line(object);
+    return control::json_text(object);
 }
 
 std::optional<copy_message> parse_copy_message(std::span<const std::byte> bytes) {

@@ -288,7 +288,7 @@ void copy_service::copy_ring(copied_ring& ring, bool wait, milliseconds timeout,
                                          {"wait", wait},
                                          {"timeout_ms", timeout.count()}};
     daemon::control_call(
-        loop_, config_.copy_socket, daemon::to_line(request), timeout + copyd_timeout,
+        loop_, config_.copy_socket, control::json_text(request), timeout + copyd_timeout,
         [done = std::move(done)](const std::string& reply, const std::string& error) {
             if (!error.empty()) {
                 done("diskhb-copyd is not responding: " + error, exit_no_daemon);

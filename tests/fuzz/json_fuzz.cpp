@@ -6,7 +6,6 @@
 #include "base/printable.hpp"
 #include "control/control_request.hpp"
 #include "plugin/control/setup_output.hpp"
-#include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/json_message.hpp"
 #include "plugin/quorum/quorum_status.hpp"
 #include "plugin/ring/datagram_topic.hpp"
@@ -22,7 +21,7 @@ namespace {
 
 template <class Record>
 std::string line_of(const Record& record) {
-    return daemon::to_line(control::as_json(record));
+    return control::json_text(control::as_json(record));
 }
 
 bool is_node_id(std::uint32_t id) { return id != 0 && id <= corosync::node_id_max; }

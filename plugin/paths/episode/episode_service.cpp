@@ -52,7 +52,7 @@ control::episodes_reply episode_service::reply() {
 }
 
 void episode_service::answer_waiters() {
-    const std::string line = daemon::to_line(control::as_json(reply()));
+    const std::string line = control::json_text(control::as_json(reply()));
     for (const auto& each : std::exchange(waiters_, {})) {
         each(line);
     }
@@ -64,7 +64,7 @@ void episode_service::answer(const std::string& after,
     std::unique_lock lock(mutex_);
     if (after != list_.generation()) {
         lock.unlock();
-        answer(daemon::to_line(control::as_json(reply())));
+        answer(control::json_text(control::as_json(reply())));
     } else if (waiters_.size() >= waiters_most) {
         answer(daemon::error_reply(
             fmt::format("{} clients wait for episodes already; end one, or ask without \"after\"",

@@ -208,7 +208,7 @@ std::string copy_daemon::status_reply() const {
     for (const auto& ring : rings_) {
         status.rings.push_back(status_of(*ring.config, ring.job->status()));
     }
-    return daemon::to_line(control::as_json(status));
+    return control::json_text(control::as_json(status));
 }
 
 // A summary for `systemctl status`, such as "dhb0 copying to /dev/mapper/diskhb-remote".

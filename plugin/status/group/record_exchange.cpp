@@ -5,7 +5,6 @@
 #include <tuple>
 
 #include "base/printable.hpp"
-#include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/json_message.hpp"
 #include "plugin/history/record_file.hpp"
 
@@ -35,14 +34,14 @@ drill::record_page page_of(const control::node_record& record,
             continue;
         }
         auto element = compact_json(each);
-        bytes += daemon::to_line(element).size();
+        bytes += control::json_text(element).size();
         if (bytes > record_page_bytes) {
             page.has_more = true;
             break;
         }
         value["episodes"].push_back(std::move(element));
     }
-    const auto text = daemon::to_line(value);
+    const auto text = control::json_text(value);
     const auto json = std::as_bytes(std::span(text));
     page.json.assign(json.begin(), json.end());
     return page;

@@ -37,7 +37,7 @@ void level_server::serve(const std::string& line, daemon::control_server::answer
     control::read_member(request, "age_ms", span.age_ms);
     auto reply = control::as_json(record_(span));
     reply["ok"] = true;
-    answer(daemon::to_line(reply));
+    answer(control::json_text(reply));
 }
 
 void level_server::take(daemon::control_server::answer_function answer) {

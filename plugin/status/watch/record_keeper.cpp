@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "plugin/daemon/control_call.hpp"
-#include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/json_message.hpp"
 #include "plugin/status/group/own_record.hpp"
 #include "plugin/status/group/record_exchange.hpp"
@@ -75,7 +74,7 @@ void record_keeper::ask() {
     if (sight_ == sight::follows) {
         request["after"] = generation_;
     }
-    daemon::control_call(loop_, socket_, daemon::to_line(request), change_timeout,
+    daemon::control_call(loop_, socket_, control::json_text(request), change_timeout,
                          [this](const std::string& reply, const std::string&) { take(reply); });
 }
 

@@ -8,7 +8,6 @@
 #include <csignal>
 #include <cstring>
 
-#include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/host/drill_mark.hpp"
 #include "plugin/status/facts/daemon_status.hpp"
@@ -206,7 +205,7 @@ class watcher {
             fmt::print("<{}>", priority);  // priority prefix, see sd-daemon(3)
         }
         if (command_.json) {
-            fmt::print("{}\n", daemon::to_line(control::as_json(output)));
+            fmt::print("{}\n", control::json_text(control::as_json(output)));
         } else {
             fmt::print("{} {}\n", watch::time_text(at), text);
         }

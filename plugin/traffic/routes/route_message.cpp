@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 
 #include "plugin/corosync/conf/corosync_conf.hpp"
-#include "plugin/daemon/control_reply.hpp"
 #include "plugin/traffic/keys/route_config.hpp"
+#include "control/record.hpp"
 
 namespace diskhb::ringd {
 
@@ -41,7 +41,7 @@ std::optional<std::vector<std::string>> names_of(const json& object, const char*
 }  // namespace
 
 std::string encode(const route_message& message) {
-    return daemon::to_line({{"diskhb", word},
+    return control::json_text({{"diskhb", word},
                             {"cluster", message.cluster_name},
                             {"from", message.from},
                             {"to", message.to},
