@@ -137,6 +137,7 @@ class Lab:
         self.guests = (self.array, self.n1, self.n2)
         for guest in self.guests:
             guest.start()
+        self.wire()
         pace.watch(self.guests)  # systemd has limits, too
         if not saved:
             together(*(guest.wait_up for guest in self.guests))
@@ -151,6 +152,9 @@ class Lab:
             together(*(lambda guest=guest: guest.run(SLOW_CLOCK) for guest in self.guests))
         together(*(guest.mount_share for guest in self.guests))
         within(60, lambda: all(node.witness for node in self.nodes))
+
+    def wire(self):
+        """Changes the host's ports of the guests, before those resume."""
 
     def on_nodes(self, command, timeout=300):
         """Runs a command on all nodes at once; returns the outputs."""

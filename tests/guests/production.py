@@ -164,8 +164,8 @@ class Production(Lab):
         ip("address", "add", "10.77.0.100/24", "dev", "net0")
         ip("route", "add", "10.77.0.0/16", "via", ROUTER)
 
-    def start(self, saved=None, slowdown=1):
-        super().start(saved, slowdown)
+    def wire(self):
+        """LACP gives a cable up after 3 s, so this cannot wait until the guests take commands."""
         for node in self.nodes:
             for cable in CABLES[node.name]:
                 self.pass_lacp(node, cable)
