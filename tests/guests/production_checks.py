@@ -113,6 +113,7 @@ def play(lab, snapshot, fault, has_guest=True):
     if not has_guest:
         # The bond stays promiscuous: without that, the NICs of a resumed guest pass no VLAN.
         lab.on_nodes("ip link set bond0 promisc on && ip link delete guest0")
+        lab.on_nodes("systemctl restart diskhbd")  # it would remember the guest for a minute
     since = dict(zip(lab.nodes, together(*(lambda node=node: now(node) for node in lab.nodes))))
     with Client(lambda: gets_page(VIRTUAL_IP, PAGE)) as web, Client(lambda: not has_guest or is_refused(GUEST_IP)) as guest:
         expect(60, f"{snapshot}: n1 serves the clients", lambda: web.is_served() and guest.is_served() and last(lab.n1)["address"])
