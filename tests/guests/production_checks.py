@@ -21,6 +21,8 @@ OUTAGE = 35
 # Longer than token, consensus and the fencing.
 SHORT_OUTAGE = 22
 REPAIR_MOST = 120
+# A node that fence_scsi has fenced runs on until it loses quorum. That waits for the next poll of its corosync-qdevice.
+QDEVICE_POLL = 3.5
 
 
 @dataclasses.dataclass
@@ -49,14 +51,15 @@ class Outcome:
 
 def breaches(control, ours):
     bound = SLACK + (CLOSING if ours.left_after is not None else 0)
+    by_chance = QDEVICE_POLL if "n1" in control.fenced else 0
     return [text for text, is_breach in (
         ("the client waits longer", ours.unserved > control.unserved + bound),
         ("the guest's client waits longer", ours.guest_unserved > control.guest_unserved + bound),
         ("a further fencing", any(ours.fenced.count(name) > control.fenced.count(name) for name in ours.fenced)),
         ("a further start", ours.starts > control.starts),
         ("a further start by hand", set(ours.by_hand) - set(control.by_hand)),
-        ("the address is on two nodes", ours.address_on_both),
-        ("the group is longer on two nodes", ours.on_both > (control.on_both and control.on_both + bound)),
+        ("the address is on two nodes", ours.address_on_both > by_chance),
+        ("the group is longer on two nodes", ours.on_both > max(by_chance, control.on_both and control.on_both + bound)),
         ("not whole after the repair", ours.whole_after is None)) if is_breach]
 
 
