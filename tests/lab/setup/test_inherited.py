@@ -81,6 +81,8 @@ def upgrade(lab, node):
     use_programs(node, f"{lab.build()}/bin")
     # As the package does. Only the administrator restarts diskhb-quorumd.
     shell(node, "systemctl restart diskhb-watch; systemctl restart diskhbd")
+    # The real unit has Type=notify, so its restart waits for this.
+    wait_until(lambda: node.run(["test", "-S", "/run/diskhb/diskhbd.sock"], check=False).returncode == 0, 20, "the socket of diskhbd", 0.02)
     typed(node, "check", "--local")
     node.run(["systemctl", "restart", "diskhb-quorumd"])
     wait_for_vote(lab)
