@@ -6,7 +6,8 @@
 namespace diskhb::daemon {
 
 std::string error_reply(const std::string& error, int exit_code) {
-    return control::json_text(control::as_json(control::reply_head{false, error, exit_code, {}, {}}));
+    return control::json_text(
+        control::as_json(control::reply_head{false, error, exit_code, {}, {}}));
 }
 
 std::string waiting_reply(const std::string& program, const std::string& waits_for) {
@@ -15,7 +16,8 @@ std::string waiting_reply(const std::string& program, const std::string& waits_f
 }
 
 std::string version_reply() {
-    return control::json_text(control::as_json(control::reply_head{true, {}, {}, DISKHB_VERSION, {}}));
+    return control::json_text(
+        control::as_json(control::reply_head{true, {}, {}, DISKHB_VERSION, {}}));
 }
 
 std::string copied_reply(bool copied, std::chrono::nanoseconds took) {

@@ -306,8 +306,8 @@ class drill_run {
     void advance() {
         record_.trace->on_state(session_.state(), steady::now());
         const auto before = script_->stage();
-        session_.agent().drills().run(
-            script_->tick(session_.state(), session_.agent().drills().participant(), steady::now()));
+        session_.agent().drills().run(script_->tick(
+            session_.state(), session_.agent().drills().participant(), steady::now()));
         if (script_->stage() == before) {
             return;
         }

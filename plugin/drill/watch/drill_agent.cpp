@@ -139,8 +139,7 @@ void drill_agent::cut(const cut_network& wanted) {
                      wanted.hold.count()));
     cut_.emplace(loop_, std::vector<std::string>{"/proc/self/exe", "drill", "--guard"},
                  network_cut::handlers{done, ended});
-    cut_->cut(paths_to_cut(), wanted.hold,
-              wanted.spares_pings ? pings_of(options_.conf) : 0);
+    cut_->cut(paths_to_cut(), wanted.hold, wanted.spares_pings ? pings_of(options_.conf) : 0);
 }
 
 // Runs the participant's own timer during a drill, because cluster_session ticks too slowly for it.

@@ -513,12 +513,11 @@ class cluster_judge {
     // A slow volume delays knet's pings. Whether a firewall drops them, only the check can tell.
     std::string unconnected_fix(const std::string& otherwise) const {
         const double slow_ms = slow_volume_ms_of(picture_.daemon);
-        return slow_ms > 0
-                   ? fmt::format(
-                         "the volume is slow, and has lately taken up to {:.0f} ms: check "
-                         "the storage and its load",
-                         slow_ms)
-                   : otherwise;
+        return slow_ms > 0 ? fmt::format(
+                                 "the volume is slow, and has lately taken up to {:.0f} ms: check "
+                                 "the storage and its load",
+                                 slow_ms)
+                           : otherwise;
     }
 
     // Without a view of its own, the node may run no diskhbd, and another host is heard in its

@@ -3,9 +3,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "control/record.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/traffic/keys/route_config.hpp"
-#include "control/record.hpp"
 
 namespace diskhb::ringd {
 
@@ -42,11 +42,11 @@ std::optional<std::vector<std::string>> names_of(const json& object, const char*
 
 std::string encode(const route_message& message) {
     return control::json_text({{"diskhb", word},
-                            {"cluster", message.cluster_name},
-                            {"from", message.from},
-                            {"to", message.to},
-                            {"uses", message.uses},
-                            {"carries", message.carries}});
+                               {"cluster", message.cluster_name},
+                               {"from", message.from},
+                               {"to", message.to},
+                               {"uses", message.uses},
+                               {"carries", message.carries}});
 }
 
 std::optional<route_message> parse_route_message(std::span<const std::byte> bytes) {

@@ -28,7 +28,8 @@ struct layers {
 // A reservation covers all partitions of its LUN.
 layers layers_of(const std::string& path, const placement_sources& sources) {
     layers found;
-    for (const auto& [disk, is_lowest] : cli::block_layers(sources.number_of(path), sources.sys_root)) {
+    for (const auto& [disk, is_lowest] :
+         cli::block_layers(sources.number_of(path), sources.sys_root)) {
         const auto uuid = first_line(disk / "dm/uuid");
         if (found.logical_uuid.empty() && uuid.starts_with(lvm_prefix) &&
             uuid.size() >= lvm_prefix.size() + 2 * lvm_uuid_bytes) {
