@@ -147,6 +147,7 @@ is_served() { serves n1 || serves n2; }
 standbys() { on n1 cibadmin --query --scope status | grep -c 'name="standby"'; }
 is_protected() { on "$1" diskhb status | tee said && grep -q '^protected: ' said; }
 has_vote() { on "$1" diskhb quorum status | tee said && grep -Eq 'vote +yes' said; }
+is_plain_and_whole() { online && is_served && on n1 crm_resource --wait --timeout 5s; } # without diskhb
 is_well() {
     online && is_served && is "$(standbys)" 0 && on n1 crm_resource --wait --timeout 5s && both is_protected &&
         [ "$(on n1 crm_mon -1 --output-as=xml | grep -c '<resource id="diskhb-ring".* role="Started"')" = 2 ]
