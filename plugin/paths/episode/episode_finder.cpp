@@ -79,7 +79,7 @@ episode_end episode_finder::end_of(const scene& seen, const sighting& gone) cons
     const auto is_successor = [&](const sighting& each) {
         return each.seen_at == seen.now && supersedes(each, gone);
     };
-    if (signs_.was_in_force(episode_time(0), is_successor)) {
+    if (signs_.was_in_force(episode_time(0), is_successor) || is_of_deleted_nic(seen, gone)) {
         return episode_end::superseded;
     }
     const auto runs = [&](std::uint32_t node_id) { return seen.runs(node_id); };

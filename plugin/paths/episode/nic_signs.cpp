@@ -102,8 +102,6 @@ sign judge_nic(const scene& seen, const nic_sight& nic, const nic_company& compa
         judge_witnesses(nic, company, found);
         found.is_proven &= !seen.input.paths.is_drill;
     }
-    // An old corosync.conf can have the link of a former ring, for which no node has an interface.
-    found.is_proven &= !nic.name.empty() || company.is_named_elsewhere;
     if (company.has_ways) {
         found.since =
             seen.not_before_start(seen.now - company.silent_for, {nic.node_id, seen.own_id});
@@ -131,6 +129,12 @@ bool had_failed_nic(const sign_filter& signs, std::uint32_t node_id, episode_tim
     });
 }
 
+bool is_of_deleted_nic(const scene& seen, const sighting& gone) {
+    const auto is_it = [&](const network_facts& each) { return each.link.name == gone.network; };
+    return gone.kind == episode_kind::nic_failed && gone.node == seen.own_id &&
+           !gone.network.empty() && std::ranges::none_of(seen.input.networks, is_it);
+}
+
 void nic_signs::step(const scene& seen, episode_time age, sign_filter& signs) {
     for (const nic_sight& nic : seen.nics) {
         if (!matters(seen, nic)) {
@@ -141,10 +145,12 @@ void nic_signs::step(const scene& seen, episode_time age, sign_filter& signs) {
         }
         const nic_company company = company_of(seen, nic);
         sign found = judge_nic(seen, nic, company);
-        // A node that has booted without its address cannot name the interface.
+        // A node cannot name an interface that is gone, or that has booted without its address.
         std::string& name = names_[{nic.node_id, nic.view.key.id}];
         name = nic.name.empty() ? name : nic.name;
         found.network = name;
+        // An old corosync.conf can have the link of a former ring, for which no node has had one.
+        found.is_proven &= !name.empty() || company.is_named_elsewhere;
         if (found.reason == episode_reason::unknown || company.has_better_nic ||
             (nic.name.empty() && company.has_named_nic)) {
             continue;

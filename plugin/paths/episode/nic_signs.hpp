@@ -8,6 +8,8 @@ namespace diskhb::ringd {
 
 // Whether an interface of the node has failed, or had at most `ago` before.
 bool had_failed_nic(const sign_filter& signs, std::uint32_t node_id, episode_time ago);
+// Whether it is about an interface that this node no longer has, and that has thus not recovered.
+bool is_of_deleted_nic(const scene& seen, const sighting& gone);
 
 class nic_signs {
   public:

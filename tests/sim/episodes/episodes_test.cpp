@@ -102,6 +102,36 @@ TEST_P(episodes, blame_heavy_loss_and_a_lost_address_on_their_node) {
     }
 }
 
+// As `ifdown` deletes a bridge, a bond or a VLAN.
+TEST_P(episodes, blame_a_deleted_interface_until_it_is_back) {
+    episode_world world(GetParam(), {shared});
+    world.lans[0].nics[2] = nic_fault::deleted;
+    world.pass(20s);
+    EXPECT_THAT(world.told(2), Contains("nic_failed address_lost n2 eth0"));
+    EXPECT_THAT(world.told(1), Contains(testing::MatchesRegex("nic_failed [a-z_]* n2 eth0")));
+    world.repair();
+    world.pass(60s);
+    EXPECT_THAT(world.told(2), Contains("nic_failed address_lost n2 eth0: over"));
+    for (unsigned node = 1; node <= GetParam(); ++node) {
+        EXPECT_THAT(world.told(node), testing::Each(testing::EndsWith(": over")));
+    }
+}
+
+TEST_P(episodes, take_the_deletion_of_a_failed_interface_for_no_repair) {
+    for (const unsigned at : {0U, 1U}) {
+        episode_world world(GetParam(), {of_cluster, of_clients});
+        world.lans[at].nics[1] = nic_fault::cable;
+        world.pass(7s);
+        world.lans[at].nics[1] = nic_fault::deleted;
+        world.pass(10s);
+        EXPECT_THAT(world.told(1),
+                    Contains("nic_failed no_carrier n1 eth" + std::to_string(at) + ": superseded"));
+        if (at == 0) {
+            EXPECT_THAT(world.told(1), Contains("nic_failed address_lost n1 eth0"));
+        }
+    }
+}
+
 TEST_P(episodes, blame_no_nic_without_evidence) {
     for (const lan& network : {shared, bare}) {
         episode_world world(GetParam(), {network});

@@ -91,6 +91,9 @@ net::host_network host_world::tables_of(unsigned node) const {
         const int index = index_of(at);
         const nic_fault fault = fault_of(node, each);
         const std::string name = "eth" + std::to_string(at);
+        if (fault == nic_fault::deleted) {
+            continue;
+        }
         tables.links.push_back(
             {index, true, fault != nic_fault::cable, 1500, 0, "", name, 0, 0, mac_of(at, node)});
         if (fault == nic_fault::address || (fault == nic_fault::cable && has_network_manager_)) {

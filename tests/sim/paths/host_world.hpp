@@ -10,7 +10,7 @@
 
 namespace diskhb::paths_sim {
 
-enum class nic_fault { none, cable, silent, firewall, loss, address, firewall_but_pings };
+enum class nic_fault { none, cable, silent, firewall, loss, address, firewall_but_pings, deleted };
 
 // Node N has the address 10.NETWORK.0.N there.
 struct lan {
