@@ -3,7 +3,7 @@
 whether its clients are better off, the same, or worse. tests/lab/situations/README.md has the keys and the rules.
 Needs root and a build (tests/build release; DISKHB_BUILD names another).
 
-    tests/situations                                  the fixed set; about an hour on two processors, and less once the controls are kept
+    tests/situations                                  the fixed set, which takes over an hour on two processors
     tests/situations cable 'host=nm fault=switch'     one of its lines, and one of your own
     tests/situations --planned                        its planned work and its crashes
     tests/situations --seed 1 --count 30              drawn lines; with --fixed, besides the fixed set
