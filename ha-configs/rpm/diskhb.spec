@@ -28,7 +28,7 @@
 %global reload_units [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 Name:           diskhb
-Version:        0.6.0
+Version:        0.7.0
 Release:        1%{?dist}
 Summary:        Corosync links and a quorum device over a shared disk
 License:        BSD-3-Clause
@@ -275,6 +275,9 @@ fi
 %doc %{documents}/examples/talk.cpp
 
 %changelog
+* Wed Jan 06 2027 diskhb maintainers <diskhb@example.org> - 0.7.0-1
+- See CHANGELOG.md in the manual.
+
 * Mon Jan 04 2027 diskhb maintainers <diskhb@example.org> - 0.6.0-1
 - See CHANGELOG.md in the manual.
 
