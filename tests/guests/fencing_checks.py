@@ -1,21 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Pacemaker, with SBD on another partition of the ring's disk, as in ha-configs/examples/beside-sbd.*"""
 
-from cluster import (DUMMY, EXAMPLES, STORAGE, Failed, Stream, boot_of, expect, expect_restart, expect_takeover, journal, last,
-                     on_both, online, start_pacemaker, whole, without)
+from cluster import (DUMMY, EXAMPLES, STORAGE, Failed, Stream, boot_of, expect, expect_restart, expect_takeover, last, on_both,
+                     online, start_pacemaker, whole, without)
 from cluster_checks import network
 from pace import pace
 
 DEVICE = "/dev/disk/by-partlabel/sbd"
-# It has the state file of DUMMY, and cannot stop without the cable.
-HANGING_AGENT = """#!/bin/sh
-case $1 in
-    meta-data) echo '<resource-agent name="hanging"><version>1.1</version><parameters/><actions/></resource-agent>' ;;
-    start) touch /run/dummy ;;
-    monitor) [ -e /run/dummy ] || exit 7 ;;
-    stop) until grep -qx 1 /sys/class/net/eth0/carrier; do sleep 1; done; rm -f /run/dummy ;;
-esac
-"""
 
 
 def create_sbd(node):
@@ -90,30 +81,3 @@ def sbd(lab):
     if code == 0 or "SBD" not in said:
         raise Failed(f"diskhb format --force does not refuse the device of the running SBD: {said}")
     return f"network cut: {network(lab)}; {cut_off(lab)}; {paused(lab)}"
-
-
-def deadline(lab):
-    """With SBD: a node loses its cable, and its stop hangs in the standby; SBD resets it before the other node starts the resource"""
-    agent = "/usr/lib/ocf/resource.d/lab/hanging"
-    lab.write(agent, HANGING_AGENT)
-    lab.on_nodes(f"""chmod +x {agent} && printf '[paths]\\nservices = "auto"\\n' >>/etc/diskhb/diskhb.toml && systemctl restart diskhbd""")
-    start_sbd(lab, "primitive hanging ocf:lab:hanging op start timeout=60s op stop timeout=600s",
-              "primitive diskhb-ring ocf:diskhb:ring params follow=true op monitor interval=10s timeout=60s op start timeout=60s",
-              "clone diskhb-ring-clone diskhb-ring", "rsc_defaults resource-stickiness=100")
-    lab.n1.run("crm_resource --wait --timeout 200s", timeout=260)
-    node, other = by_resource(lab)
-    boot, began = boot_of(node), pace.now()
-    node.monitor.ask("set_link", {"name": "card0", "up": False})
-    expect(300, f"{other.name} has the resource", lambda: last(other)["dummy"])
-    moved = pace.now() - began
-    expect_restart(node, boot)
-    reset = last_sign(node, began)
-    said = journal(other, "-b -u diskhb-standby")
-    figure = f"{node.name} reset after {reset:.0f} s, resource moved after {moved:.0f} s"
-    if reset > moved or on_both(lab, began) or not any("STONITH" in line and node.name in line for line in said):
-        raise Failed(f"{figure}, on both for {on_both(lab, began):.1f} s; diskhb-standby said {said}")
-    node.monitor.ask("set_link", {"name": "card0", "up": True})
-    node.wait_up()
-    whole(lab)
-    online(lab)
-    return f"{figure} and was never on both"

@@ -19,12 +19,12 @@ def install(lab, folder):
 
 
 def go_back(lab):
-    """Installs the packages of the reference commit."""
+    """Installs the packages of the release."""
     install(lab, "/share/reference")
 
 
 def upgrade(lab):
-    """Back to the packages of the reference commit, forward again, and reinstalled, node by node: no message is lost"""
+    """Back to the packages of the release, forward again, and reinstalled, node by node: no message is lost"""
     Stream.use_few_rounds(lab)
     stream, began = Stream(lab), pace.now()
     go_back(lab)

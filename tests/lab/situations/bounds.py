@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What diskhb may cost in a situation, by its manual. README.md has the table."""
-from situation import DATABASES, DEADLINE_S, PORTS_APART_S, RELAY_S
+from situation import DATABASES, PORTS_APART_S, RELAY_S
 
 SLACK_S = 2
 CLOSING_S = 2
@@ -21,18 +21,10 @@ def _late_close_s(situation):
     return in_vain_s if situation.relay == "yes" and situation.then != "nothing" and situation.splits else 0
 
 
-def _standby_s(situation):
-    is_in_time = situation.stops_s <= DEADLINE_S and not situation.stops_need_network
-    return situation.stops_s if is_in_time else DEADLINE_S + situation.detection_s
-
-
-def bound_s(situation, has_moved):
+def bound_s(situation):
     """How much longer than in the control a client may wait because of the fault."""
     if situation.is_planned:
         return SLACK_S
-    # The ring closes in spite of the standby if that lacks its resource, or if diskhbd can set no route for `peers`.
-    if situation.standby == "yes" and situation.change != "cib" and situation.sensor not in ("stale", "blind"):
-        return SLACK_S + (_standby_s(situation) if has_moved else 0)
     return SLACK_S + CLOSING_S + (situation.token_s if situation.fault == "loss" else 0) + _late_close_s(situation)
 
 
@@ -41,7 +33,7 @@ def joined_s(situation):
     keeps_carrier = situation.fault in ("silent", "firewall", "loss")
     lacks_evidence = situation.layout.gateway != "clients" or situation.sensor == "mute-router"
     is_unranked = situation.on == "uplink" or keeps_carrier and lacks_evidence or situation.sensor in ("stale", "blind")
-    applies = situation.cluster == "tie-breaker" and situation.standby == "no" and situation.splits and situation.cuts_clients and is_unranked
+    applies = situation.cluster == "tie-breaker" and situation.splits and situation.cuts_clients and is_unranked
     return situation.seconds + SLACK_S if applies else 0
 
 

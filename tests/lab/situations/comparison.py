@@ -68,7 +68,7 @@ def parse_arguments():
     parser.add_argument("--fixed", action="store_true", help="add the fixed set to the lines that are named or drawn")
     parser.add_argument("--planned", action="store_true", help="add only the planned work and the crashes of the fixed set")
     parser.add_argument("--resume", action="store_true", help="also take the kept results of these programs, and judge them again")
-    parser.add_argument("--programs", metavar="RELEASE", help="judge a release, such as 0.4.0, or a commit; `none` judges a second control")
+    parser.add_argument("--programs", choices=("0.6.0", "none"), help="judge that release; `none` judges a second control")
     parser.add_argument("--new-controls", action="store_true", help="play the controls again, although their results are kept")
     parser.add_argument("--busy", action="store_true", help="other tests share the machine: a time that is barely missed is SLOW, and fails nothing")
     parser.add_argument("--jobs", type=int, default=3 * len(os.sched_getaffinity(0)), metavar="N", help="clusters side by side (default: 3 for each processor)")

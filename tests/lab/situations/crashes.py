@@ -12,7 +12,7 @@ from systemd import has_failed
 RESTART_S = 1  # RestartSec of all these units
 # SuccessExitStatus of pacemaker.service, which has Restart=on-failure. corosync.service has no Restart.
 STAYS_DOWN = (0, 100)
-# Only a signal ends them with 0, so each other end is a failure. The lab's unit diskhb-standby restarts by itself.
+# Only a signal ends them with 0, so each other end is a failure. The lab's unit diskhb-attributes restarts by itself.
 OUR_UNITS = ("diskhbd", "diskhb-quorumd", "diskhb-watch")
 HELD_S = 5  # a controller is back within 2 s, and a DC has decided by then
 END_WITH_BASED = ("based", "fenced", "attrd", "controld")

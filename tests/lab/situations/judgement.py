@@ -42,9 +42,9 @@ def _times(ours: Phase, control: Phase, allowed_s_of, in_all_s=0):
             yield Finding(f"{client} is still without service after {ours_s:.0f} s")
         elif excess_s > 0:
             yield Finding(f"{client} waits {ours_s:.1f} s, above {control_s:.1f} + {allowed_s:.1f}" + (f" ({ours.stall})" if ours.stall else ""), excess_s > NOISE_S)
-        for at, _, is_standby in (each for each in ours.protected if each[1] == client):
+        for at, _ in (each for each in ours.protected if each[1] == client):
             is_served_there = at < until and not any(begin - SLACK_S < at < end + SLACK_S for begin, end in control.outages.get(client, ()))
-            if is_standby or is_served_there and (excess_s > 0 or stays_down):
+            if is_served_there and (excess_s > 0 or stays_down):
                 yield Finding(f"the status says protected while {client} is kept without service")
                 break
 
@@ -113,7 +113,7 @@ def _next_failover(situation, ours, control):
 def losses(situation, ours: Run, control: Run):
     """In what a run is worse than one control."""
     phases = (("before the fault, ", _phase(situation, ours.before, control.before, lambda _: SLACK_S)),
-              ("", _phase(situation, ours.fault, control.fault, lambda service: bounds.bound_s(situation, service in ours.fault.moved()),
+              ("", _phase(situation, ours.fault, control.fault, lambda _: bounds.bound_s(situation),
                           in_all_s=bounds.joined_s(situation), right_winner=situation.right_winner if situation.nodes == 2 and situation.splits else None)),
               ("in the next failover, ", _next_failover(situation, ours, control)))
     return [Finding(when + each.text, each.is_breach) for when, found in phases for each in found]

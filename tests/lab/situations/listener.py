@@ -29,16 +29,11 @@ class Listener:
         self.first_lines, self.histories = [], {}
         self.began_at = 0
 
-    @property
-    def is_told(self):
-        """Earlier releases have no history."""
-        return bool(self.lab.ring) and not self.lab.root
-
     @contextlib.contextmanager
     def during_fault(self):
         """Its end waits for the answers, so it must enclose the repair."""
         self.began_at, holders = time.time(), {node.name: node.holder for node in self.lab.nodes}
-        timers = [threading.Timer(at_s, self._ask, (node, holders)) for at_s in _moments_s(self.lab.situation) for node in self.lab.nodes if self.is_told]
+        timers = [threading.Timer(at_s, self._ask, (node, holders)) for at_s in _moments_s(self.lab.situation) for node in self.lab.nodes if self.lab.ring]
         for timer in timers:
             timer.start()
         try:
@@ -49,7 +44,7 @@ class Listener:
                 timer.join()
 
     def read_history(self, when):
-        for node in map(self.lab.node, sorted(self.lab.running) if self.is_told else ()):
+        for node in map(self.lab.node, sorted(self.lab.running) if self.lab.ring else ()):
             said = diskhb(node, "history", "--json")
             found = json.loads(said.stdout) if said.returncode == 0 else {"error": said.stderr.strip() or said.stdout.strip()}
             self.histories.setdefault(when, {})[node.name] = found
@@ -59,7 +54,7 @@ class Listener:
         situation = self.lab.situation
         nics = self.lab.wiring.nics_on(self.victim, situation.on.replace("uplink", "clients"))
         interfaces = sorted({name for nic in nics for name in (nic.name, nic.device)})
-        return Story(self.began_at, interfaces, self.first_lines, self.histories) if self.is_told else None
+        return Story(self.began_at, interfaces, self.first_lines, self.histories) if self.lab.ring else None
 
     def _ask(self, node, first_holders):
         began_s, holder = time.time() - self.began_at, node.holder

@@ -26,7 +26,7 @@ class Observer:
         self.lab = lab
         self.places = collections.defaultdict(list)  # by service: the nodes on which it has been, in order
         self.doubles = []  # (time, service)
-        self.statuses = []  # (time, first line, the clients without service, whether a node is in standby)
+        self.statuses = []  # (time, first line, the clients without service)
         self.rows = []  # that the database has confirmed
         self.failure = None  # of a thread
         self._answers = collections.defaultdict(list)
@@ -127,7 +127,7 @@ class Observer:
             return
         for node in map(self.lab.node, self.lab.running):
             began = time.monotonic()
-            standbys, said = self.lab.pacemaker.standbys(node, False), self.lab.status(node)
+            said = self.lab.status(node)
             clients = self.unserved(STATUS_AFTER_S + time.monotonic() - began)
-            self.statuses.append((began, said, clients, bool(standbys and self.lab.pacemaker.standbys(node, False))))
+            self.statuses.append((began, said, clients))
         self._is_over.wait(STATUS_EVERY_S)

@@ -18,7 +18,7 @@ class Phase:
     left_twice: list = field(default_factory=list)  # the services that are on two nodes at the end
     stuck: list = field(default_factory=list)  # what needs an administrator at the end
     amiss: list = field(default_factory=list)  # why the cluster is not whole at the end
-    protected: list = field(default_factory=list)  # (time, a client without service, whether a node is in standby)
+    protected: list = field(default_factory=list)  # (time, a client without service)
     stall: str = ""
     sessions: dict = field(default_factory=dict)  # by program: the longest pause, or None if it has broken
     lost_rows: int = 0  # that were confirmed to a client, and that the primary lacks at the end
@@ -63,7 +63,7 @@ class Run:
     status_before: str | None = None  # the worst of all nodes; None without diskhb
     status_after: str | None = None  # the repair
     logs: str = ""
-    story: Story | None = None  # None without diskhb, or with an earlier release
+    story: Story | None = None  # None without diskhb
 
     @classmethod
     def from_json(cls, data):

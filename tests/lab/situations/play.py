@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Plays one situation in one cluster, and prints what happened as JSON. tests/situations runs this, and judges.
 
-    play.py LINE diskhb [ROOT]     after the README's set-up; ROOT has the unpacked packages of an earlier release
+    play.py LINE diskhb [ROOT]     after the README's set-up; ROOT has the unpacked packages of a release
     play.py LINE control           without it
 """
 import contextlib
@@ -23,14 +23,14 @@ from sandbox import LabError, wait_until
 from scenario import BACKOFF_S, copy_logs, run
 from sensors import Sensor
 from sessions import Sessions
-from situation import DAEMONS, DATABASES, DEADLINE_S, FENCE_DELAY_S, SERVICES, THEN_AFTER_S, parse
+from situation import DAEMONS, DATABASES, FENCE_DELAY_S, SERVICES, THEN_AFTER_S, parse
 from situation_lab import SituationLab
 from work import WORK
 
 BLIP_S = 2
 # The next monitor comes this long after the fault has begun. Otherwise chance would decide whether it sees a short one.
 MONITOR_AFTER_S = 2
-# After the repair: a return of the network can do harm too, and diskhb ends a standby after 30 s.
+# After the repair: a return of the network can do harm too.
 WATCH_LEAST_S, RECOVERY_MOST_S = 15, 70
 # A closed ring opens when the network has been sound for 30 s.
 REOPENS_MOST_S = 45
@@ -156,7 +156,7 @@ class Play:
             amiss=[*(f"{name} is off" for name in self.off()), *self.lacks(state)] if must_end_whole else [],
             lost_rows=sum(server.lost_rows(set(self.observer.rows)) for server in self.lab.servers),
             stuck=sorted(stuck(state) if state is not None else []) + by_hand + self.unbuilt(),
-            protected=[(round(at - began, 1), client, is_standby) for at, said, clients, is_standby in self.observer.statuses
+            protected=[(round(at - began, 1), client) for at, said, clients in self.observer.statuses
                        if at >= began and is_protected(said) for client in clients],
             stall=self.report.stalls.during(began, ended) or "")
 
@@ -225,7 +225,7 @@ class Play:
         self.report.step(f"{holder.name} dies")
         self.lab.switch_off(holder)
         self.wait(2)
-        self.wait(self.situation.detection_s + DEADLINE_S + FENCE_DELAY_S + self.starts_s + 10, lambda: not self.observer.unserved())
+        self.wait(self.situation.detection_s + FENCE_DELAY_S + self.starts_s + 20, lambda: not self.observer.unserved())
 
 
 def stuck(state):

@@ -10,7 +10,6 @@ from config import default_token_ms
 
 FIXED = pathlib.Path(__file__).with_name("fixed.txt")
 RAISED_TOKEN_MS = 10000
-DEADLINE_S = 10  # the default of stop_deadline_s
 RELAY_S = 1  # until the relay takes over from a silent NIC
 FENCE_DELAY_S = 5
 CLOSES_AFTER_S = 1.5
@@ -78,7 +77,7 @@ PLANNED = (*WORK, "kill")
 DAEMONS = ("corosync", "pacemakerd", "based", "fenced", "execd", "attrd", "schedulerd", "controld")
 # The controller ends with each of these. Its node is fenced, unless it is back before the DC has decided.
 RACING = ("based", "execd", "schedulerd", "controld")
-FULL_SET_UP = {"cluster": "tie-breaker", "relay": "yes", "standby": "yes"}
+FULL_SET_UP = {"cluster": "tie-breaker", "relay": "yes"}
 PARTING = ("cable", "silent", "firewall", "peer", "loss", "address", "cable-and-lun", "switch", "switch-by-port")
 DRAWN = {
     "networks": tuple(name for name in LAYOUTS if name != "replication"),
@@ -106,7 +105,6 @@ VALUES = {
     "next": ("failover", "nothing"),
     "on": (*DRAWN["on"], "all"),
     "must": ("match", "be-better", "be-quicker", "stay"),
-    "standby": ("no", "yes"),
     "winner": ("right", "wrong"),
     "sensor": ("sound", "no-probes", "stale", "blind", "mute-router", "limited-router"),
     "clients": ("connections", "sessions"),
@@ -129,7 +127,6 @@ class Situation:
     stonith: str = "on"
     change: str = "none"
     relay: str = "no"
-    standby: str = "no"
     sensor: str = "sound"
     services: str = "quick"
     rule: str = "none"
@@ -156,7 +153,7 @@ class Situation:
 
     def without_diskhb(self):
         """Situations that differ only in what concerns diskhb have one control."""
-        return replace(self, name="control", relay="no", standby="no", sensor="sound", must="match", then="nothing", switch="plain",
+        return replace(self, name="control", relay="no", sensor="sound", must="match", then="nothing", switch="plain",
                        cluster=self.cluster.replace("tie-breaker", "two"), change=self.change.replace("cib", "none"),
                        fault=self.fault.replace("cable-and-lun", "cable"))
 
@@ -211,7 +208,7 @@ class Situation:
     @property
     def stays_broken(self):
         """Whether the line breaks a part of diskhb for good, so that the status may say so."""
-        return self.sensor == "no-probes" or self.standby == "yes" and (self.change == "cib" or self.fault == "push-old")
+        return self.sensor == "no-probes"
 
     @property
     def right_winner(self):

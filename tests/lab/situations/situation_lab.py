@@ -114,13 +114,7 @@ class SituationLab(ServiceLab):
         if self.situation.cluster == "tie-breaker":
             add_shim(self)
             options = [*options, TIE_BREAKER]
-        if self.situation.standby == "yes" and self._knows("--standby"):
-            options = [*options, "--standby"]
         super().set_up(say, [*options, *["--relay"] * (self.situation.relay == "yes")])
-
-    def _knows(self, option):
-        """Until 0.5.0, the standby was the default."""
-        return not self.root or option in self.nodes[0].run(["diskhb", "setup", "--help"]).stdout
 
     def change(self):
         """Changes the cluster as its manuals say, without a word to diskhb."""
@@ -186,7 +180,7 @@ class SituationLab(ServiceLab):
     def stop_pacemaker(self, node):
         """A unit that is PartOf another and After it ends first."""
         if self.ring:
-            node.run(["systemctl", "stop", "diskhb-standby"])
+            node.run(["systemctl", "stop", "diskhb-attributes"])
         if node.is_up("pacemakerd"):
             node.end_process("pacemakerd", timeout_s=120)
 

@@ -68,7 +68,7 @@ class Rules(Judging):
         for line, bound_s in (("fault=switch-by-port late=20", 17.2), ("fault=switch-by-port late=20 services=several", 23.2),
                               ("fault=switch-by-port services=slow", 9), ("fault=switch-by-port late=20 networks=own", 4),
                               ("relay=yes then=lun-hangs seconds=60", 17.2), ("then=lun-hangs seconds=60", 4),
-                              ("relay=yes then=lun-hangs seconds=60 networks=own", 4), ("fault=switch-by-port late=20 standby=yes", 2)):
+                              ("relay=yes then=lun-hangs seconds=60 networks=own", 4)):
             self.assert_bound(line, bound_s)
 
     def test_only_unranked_halves_with_a_quorum_disk_may_wait_for_the_repair(self):
@@ -77,18 +77,6 @@ class Rules(Judging):
             self.assert_bound(line, 4)
         for line in ("networks=no-gateway fault=cable", "fault=silent", "networks=no-gateway fault=silent node=passive"):
             self.assert_bound(f"{line} cluster=tie-breaker", 4)
-
-    def test_the_bound_of_the_standby_follows_the_stops_and_ends_at_the_deadline(self):
-        for line, bound_s in (("", 2), ("services=several", 8), ("services=slow", 18.6), ("services=needs-network", 18.6),
-                              ("services=hanging cluster=three", 20), ("services=slow change=token", 34), ("services=slow change=cib", 4),
-                              ("services=slow sensor=stale", 4), ("sensor=blind", 4), ("sensor=no-probes", 2)):
-            self.assert_bound(f"{line} standby=yes", bound_s)
-
-    def test_slow_stops_excuse_nothing_for_a_service_that_stays(self):
-        self.assert_breach("waits", later_by(8, UNHARMED), UNHARMED, line="services=slow standby=yes")
-        self.assert_breach("waits", later_by(25, UNHARMED), FAILS_OVER, line="services=slow standby=yes")
-        self.assert_breach("^other", changed(FAILS_OVER, outages={**FAILS_OVER.fault.outages, "other@near": [(0, 7.9)]}), FAILS_OVER,
-                           line="services=several standby=yes")
 
     def test_a_session_breaks_only_where_it_does_in_the_control(self):
         alive, broken = (changed(UNHARMED, sessions={"ssh": pause_s}) for pause_s in (0.3, None))
@@ -145,9 +133,8 @@ class Rules(Judging):
         self.assertIs(self.verdict(replace(of_n1, failover=replace(of_n1.failover, places=NEXT.places)), of_n1, line="stonith=delayed"), Verdict.WORSE)
 
     def test_protected_is_a_lie_only_while_diskhb_keeps_the_service_down(self):
-        self.assert_breach("says protected", changed(FAILS_OVER, protected=[(7, CLIENT, True)]), FAILS_OVER)
-        self.assert_breach("says protected", changed(later_by(30), protected=[(20, CLIENT, False)]), FAILS_OVER)
-        self.assertIs(self.verdict(changed(FAILS_OVER, protected=[(7, CLIENT, False)]), FAILS_OVER), Verdict.SAME)
+        self.assert_breach("says protected", changed(later_by(30), protected=[(20, CLIENT)]), FAILS_OVER)
+        self.assertIs(self.verdict(changed(FAILS_OVER, protected=[(7, CLIENT)]), FAILS_OVER), Verdict.SAME)
 
     def test_a_race_is_judged_beside_the_control_with_the_same_winner(self):
         for controls in ((FAILS_OVER, LOSES_RACE), (LOSES_RACE, FAILS_OVER)):
@@ -373,13 +360,6 @@ class Lines(unittest.TestCase):
         met = {(each.networks, each.fault) for each in fixed().values()}
         self.assertLessEqual({(networks, fault) for networks in DRAWN["networks"] for fault in ("cable", "silent")}, met)
 
-    def test_each_line_of_the_standby_is_also_played_with_the_default_and_one_control(self):
-        lines = fixed()
-        for line in (each for each in lines.values() if each.standby == "yes" and not each.is_planned and each.name != "at-deadline-standby"):
-            twin = lines[line.name.removesuffix("-standby")]
-            self.assertEqual(twin, replace(line, name=twin.name, standby="no", must="match"))
-            self.assertEqual(twin.without_diskhb(), line.without_diskhb())
-
     def test_each_planned_line_has_both_set_ups_and_one_control(self):
         lines = {name: each for name, each in fixed().items() if each.is_planned}
         defaults = [each for name, each in lines.items() if not name.endswith("-full")]
@@ -399,7 +379,6 @@ class Lines(unittest.TestCase):
         self.assertEqual([parse(f"{each.name} {each}") for each in drawn], list(map(draw, range(500))))
         for key, values in DRAWN.items():
             self.assertEqual({getattr(each, key) for each in drawn}, set(values), key)
-        self.assertEqual({each.standby for each in drawn}, {"no"})
         self.assertTrue(any(abs(each.seconds - each.detection_s) < 0.5 for each in drawn))
 
     def test_a_wrong_line_is_refused_with_its_cause(self):

@@ -28,7 +28,7 @@ def complaints(run, line="", control=SPLITS):
 class Stories(unittest.TestCase):
     def test_a_true_story_passes(self):
         self.assertEqual(complaints(told()), "")
-        self.assertEqual(complaints(Run(Phase(), Phase())), "", "an earlier release tells none")
+        self.assertEqual(complaints(Run(Phase(), Phase())), "", "a control tells none")
 
     def test_the_first_line_names_node_and_network(self):
         for line in ("degraded: the cluster has lost its network", "degraded: n1 is down", "degraded: n10 has no carrier on eth0", "protected: n1 eth0"):
