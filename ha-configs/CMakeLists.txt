@@ -4,10 +4,10 @@ install_for_prefix(FILE ${DISKHB_UNIT_DIR} diskhb units/diskhbd.service units/di
     units/diskhb-copyd.service units/diskhb-metrics.service units/diskhb-watch.service units/diskhb-storage.service
     units/diskhb-drill.service units/diskhb-drill.timer)
 # Pacemaker wants this unit by a link of the package, so nothing must be enabled.
-install_for_prefix(FILE ${DISKHB_UNIT_DIR} resource-agents units/diskhb-standby.service)
+install_for_prefix(FILE ${DISKHB_UNIT_DIR} resource-agents units/diskhb-attributes.service)
 file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/wants)
-file(CREATE_LINK ../diskhb-standby.service ${CMAKE_CURRENT_BINARY_DIR}/wants/diskhb-standby.service SYMBOLIC)
-install(FILES ${CMAKE_CURRENT_BINARY_DIR}/wants/diskhb-standby.service
+file(CREATE_LINK ../diskhb-attributes.service ${CMAKE_CURRENT_BINARY_DIR}/wants/diskhb-attributes.service SYMBOLIC)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/wants/diskhb-attributes.service
     DESTINATION ${DISKHB_UNIT_DIR}/pacemaker.service.wants COMPONENT resource-agents)
 install_for_prefix(PROGRAM ${DISKHB_LIBEXEC_DIR} diskhb units/trigger-volumes units/admit-group package-hook)
 install_for_prefix(FILE ${DISKHB_UNIT_DIR}/corosync.service.d diskhb units/corosync.service.d/diskhb.conf)
@@ -60,25 +60,6 @@ endforeach()
 foreach(record 0001-format-2 0002-age-bound 0003-lease-on-the-volume 0004-channel 0005-typed-json)
     install_page(${PROJECT_SOURCE_DIR}/diskhb/doc/design/adr/${record}.md share/doc/diskhb/adr)
 endforeach()
-# Installs a link with the name that older versions, which may run on another node, print for a page.
-function(install_page_alias alias page)
-    file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/aliases)
-    file(CREATE_LINK ${page} ${CMAKE_CURRENT_BINARY_DIR}/aliases/${alias} SYMBOLIC)
-    install(FILES ${CMAKE_CURRENT_BINARY_DIR}/aliases/${alias} DESTINATION share/doc/diskhb COMPONENT diskhb)
-endfunction()
-install_page_alias(choosing.md setup.md)
-install_page_alias(drill.md monitoring.md)
-install_page_alias(emergency.md quorum-disk.md)
-install_page_alias(faulty-network.md outages.md)
-install_page_alias(packages.md install.md)
-install_page_alias(paths.md storage.md)
-install_page_alias(peers.md setup.md)
-install_page_alias(routes.md relay.md)
-install_page_alias(security.md operating.md)
-install_page_alias(services.md outages.md)
-install_page_alias(status.md monitoring.md)
-install_page_alias(suitable-storage.md storage.md)
-install_page_alias(timers.md storage.md)
 install(FILES ../diskhb/doc/admin/drill-report.png ../diskhb/doc/design/drill-timeline.png
     ../diskhb/doc/design/measure-report.png DESTINATION share/doc/diskhb COMPONENT diskhb)
 
@@ -124,8 +105,6 @@ set(CPACK_DEBIAN_DISKHB_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_DISKHB_PACKAGE_PRIORITY optional)
 set(CPACK_DEBIAN_DISKHB_PACKAGE_PREDEPENDS "systemd | systemd-standalone-sysusers | systemd-sysusers")
 set(CPACK_DEBIAN_DISKHB_PACKAGE_DEPENDS "init-system-helpers (>= 1.54~)")
-# Their ring agent runs `diskhb watch --standby`. Without that, no node would go into standby.
-set(CPACK_DEBIAN_DISKHB_PACKAGE_BREAKS "diskhb-resource-agents (<< 0.5.0~)")
 set(CPACK_DEBIAN_DISKHB_PACKAGE_RECOMMENDS "corosync (>= 3.1.7), diskhb-resource-agents, iproute2, nftables")
 set(CPACK_DEBIAN_DISKHB_PACKAGE_SUGGESTS openssh-client)
 set(CPACK_COMPONENT_DISKHB_DESCRIPTION "Corosync links and a quorum device over a shared disk
@@ -157,8 +136,8 @@ alert agent diskhb-alert reports the loss of a network or a spare ring. A
 helper reports the state of Pacemaker to \"diskhb status --cluster\": it is in
 this package so that diskhb does not depend on Pacemaker's libraries.
 
-If you choose so, the unit diskhb-standby puts a node that is cut off into
-standby, and has it fenced if its resources do not stop in time.")
+The unit diskhb-attributes writes those attributes, cleans up after an outage,
+and reports fencings.")
 
 add_maintainer_scripts(RESOURCE-AGENTS postinst prerm postrm)
 

@@ -4,7 +4,7 @@
 # and the defaults of their parameters, and define meta_data, validate_parameters and gather_values
 # (prints NAME=VALUE lines).
 #
-# The agents only report. diskhb-standby(8) writes their node attributes, since a write from here
+# The agents only report. diskhb-attributes(8) writes their node attributes, since a write from here
 # would interrupt Pacemaker. The start and stop of ring and quorum touch no daemon, so no recovery by
 # Pacemaker can stop the ring that carries the cluster. copy runs a process, and therefore overrides
 # bring_up, bring_down and check_alive.
@@ -16,8 +16,8 @@ DISKHB=${DISKHB:-/usr/sbin/diskhb}
 name_state() { STATE=${HA_RSCTMP:-/run/resource-agents}/diskhb-${AGENT}-${OCF_RESOURCE_INSTANCE:-default}.state; }
 name_state
 # Has the reason why the resource is degraded, or an empty line. A new result of a monitor interrupts
-# Pacemaker too, so diskhb-standby changes it only while Pacemaker is idle.
-RESULT=${DISKHB_STANDBY_FOLDER:-/run/diskhb-standby}/${OCF_RESOURCE_INSTANCE:-default}.result
+# Pacemaker too, so diskhb-attributes changes it only while Pacemaker is idle.
+RESULT=${DISKHB_RESULT_FOLDER:-/run/diskhb-attributes}/${OCF_RESOURCE_INSTANCE:-default}.result
 NEWLINE='
 '
 
@@ -29,7 +29,7 @@ is_called_by_pacemaker() {
 # as much as the rest. Its parameters were checked at the start.
 is_calm() {
     [ "$AGENT" != copy ] && [ "${OCF_RESKEY_CRM_meta_interval:-0}" != 0 ] && is_called_by_pacemaker &&
-        [ -z "${OCF_TRACE_RA:-}${OCF_RESKEY_trace_ra:-}" ] && [ -e "$STATE" ] && [ ! -e "$STATE.lingers" ] &&
+        [ -z "${OCF_TRACE_RA:-}${OCF_RESKEY_trace_ra:-}" ] && [ -e "$STATE" ] &&
         [ -x "$DISKHB" ] && read -r monitor_reason 2>/dev/null <"$RESULT" && [ -z "$monitor_reason" ]
 }
 if [ "${1:-}" = monitor ] && is_calm; then
@@ -171,16 +171,8 @@ bring_up() { :; }
 bring_down() { :; }
 check_alive() { :; }
 
-# Earlier versions have further files. The stop of 0.4.0 in a standby leaves STATE, and a shell that runs
-# while STATE.lingers exists.
-remove_former_files() {
-    rm -f "$STATE.lingers" "$STATE.follower" "$STATE.follower.lock" "$STATE.prefix" "$STATE.call" "$STATE.kept" \
-        "$STATE.held" "$STATE.sent"
-}
-
 agent_start() {
     check_installed
-    remove_former_files
     bring_up
     gather
     { mkdir -p "${STATE%/*}" && true >"$STATE"; } || refuse "$OCF_ERR_GENERIC" "cannot write $STATE"
@@ -188,14 +180,13 @@ agent_start() {
 
 agent_stop() {
     rm -f "$STATE"
-    remove_former_files
     bring_down
     return "$OCF_SUCCESS"
 }
 
 check_running() {
     # Must precede check_installed: on a node without the package, the result must be "not running".
-    [ -e "$STATE" ] && [ ! -e "$STATE.lingers" ] || exit "$OCF_NOT_RUNNING"
+    [ -e "$STATE" ] || exit "$OCF_NOT_RUNNING"
     check_installed
     check_alive
 }

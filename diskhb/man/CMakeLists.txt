@@ -3,7 +3,7 @@
 find_program(SCDOC scdoc REQUIRED)
 find_program(GZIP gzip REQUIRED)
 set(program_pages diskhb-copyd.8 diskhb-quorumd.8 diskhb.8 diskhb.toml.5 diskhbd.8)
-set(agent_pages diskhb-alert.8 diskhb-standby.8 ocf_diskhb_copy.7 ocf_diskhb_quorum.7 ocf_diskhb_ring.7)
+set(agent_pages diskhb-alert.8 diskhb-attributes.8 ocf_diskhb_copy.7 ocf_diskhb_quorum.7 ocf_diskhb_ring.7)
 foreach(page ${program_pages} ${agent_pages})
     set(source ${CMAKE_CURRENT_SOURCE_DIR}/${page}.scd)
     cmake_path(GET page EXTENSION LAST_ONLY extension)

@@ -24,8 +24,7 @@ cluster has a _node-health-strategy_, also set *allow-unhealthy-nodes=true*.
 Pacemaker restarts a daemon that has ended or does not answer. While a device is lost or refused, or the lag exceeds
 *behind_max*, the monitor returns _degraded_, and Pacemaker restarts nothing.
 
-A stop of the resource ends this node's ring to the other site. Only in a standby that diskhb has set does the daemon go
-on.
+A stop of the resource ends this node's ring to the other site.
 
 ocf_diskhb_ring(7) has the exit codes. A start also fails with 2 if no ring has *copy* = "builtin", and with 5 if the
 user does not exist.

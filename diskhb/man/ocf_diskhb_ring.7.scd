@@ -21,11 +21,9 @@ not affect the ring.
 While the cluster runs on the ring alone, has no spare link, or has a node that reads late, the monitor returns
 _degraded_. Pacemaker shows this, and restarts nothing.
 
-If you have chosen *diskhb setup --standby*, keep this resource in the configuration. It may be stopped.
-
 # PARAMETERS
 
-Paths must be absolute. A change of _prefix_ restarts the agent. Make that change only while diskhb-standby(8) runs, or
+Paths must be absolute. A change of _prefix_ restarts the agent. Make that change only while diskhb-attributes(8) runs, or
 the old attributes stay.
 
 *interface* (all rings)
@@ -55,7 +53,7 @@ the old attributes stay.
 
 # ATTRIBUTES
 
-diskhb-standby(8) writes these while the resource is started. A change would interrupt Pacemaker, so most changes wait
+diskhb-attributes(8) writes these while the resource is started. A change would interrupt Pacemaker, so most changes wait
 until Pacemaker is idle. A node that has just started has no attributes yet, and a drill changes none.
 
 *diskhb-verdict*
@@ -122,4 +120,4 @@ pcs resource update diskhb-ring health=true
 
 # SEE ALSO
 
-diskhb(8), diskhb-standby(8), diskhb-alert(8), ocf_diskhb_quorum(7), ocf_diskhb_copy(7), pcs(8), crm(8)
+diskhb(8), diskhb-attributes(8), diskhb-alert(8), ocf_diskhb_quorum(7), ocf_diskhb_copy(7), pcs(8), crm(8)

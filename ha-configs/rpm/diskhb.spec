@@ -73,8 +73,6 @@ Requires(pre):  /usr/bin/systemd-sysusers
 Requires(post): coreutils systemd
 Requires(preun): coreutils gawk grep systemd
 Requires(postun): systemd
-# Their ring agent runs "diskhb watch --standby". Without that, no node would go into standby.
-Conflicts:      diskhb-resource-agents < 0.5.0
 Recommends:     corosync >= 3.1.7
 Recommends:     diskhb-resource-agents
 Recommends:     (iproute or iproute2)
@@ -101,9 +99,9 @@ Requires(postun): systemd
 %description resource-agents
 The resource agents publish the state of a diskhb ring and quorum device as
 node attributes, and run the replication of a ring between two sites. The
-alert agent reports the loss of a network or a spare ring. If you choose so,
-the unit diskhb-standby puts a node that is cut off into standby, and has it
-fenced if its resources do not stop in time.
+alert agent reports the loss of a network or a spare ring. The unit
+diskhb-attributes writes those attributes, cleans up after an outage, and
+reports fencings.
 
 %package qdevice-shim
 Summary:        Quorum device of diskhb under the name that pcs expects
@@ -180,31 +178,20 @@ fi
 systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer || :
 
 %postun
-# After a downgrade to a version that cannot close the ring.
-if [ "$1" -ne 0 ] && grep -qs '^[^#]*\<services\W*=\W*close' /etc/diskhb/diskhb.toml &&
-    ! %{programs}/diskhb setup --help | grep -q -e --no-standby; then
-    echo 'diskhb: the earlier diskhbd does not start with services = "close": set "auto" in /etc/diskhb/diskhb.toml on all nodes, and restart diskhbd on each in turn' >&2
-fi
 %{reload_units}
-
-%posttrans
-%{helpers}/package-hook clear-uidgid
 
 %post resource-agents
+%{helpers}/package-hook adopt-mask || :
 %{reload_units}
-[ ! -d /run/systemd/system ] || %{helpers}/package-hook restart-standby || :
+[ ! -d /run/systemd/system ] || %{helpers}/package-hook restart-attributes || :
 
 %preun resource-agents
 [ "$1" -eq 0 ] || exit 0
 %{helpers}/package-hook check-unused || exit 1
 %{helpers}/check-agents-removal || exit 1
-[ ! -d /run/systemd/system ] || %{helpers}/package-hook end-standby || :
+[ ! -d /run/systemd/system ] || %{helpers}/package-hook end-attributes || :
 
 %postun resource-agents
-# After a downgrade to a version without the unit.
-if [ "$1" -ne 0 ] && [ -d /run/systemd/system ] && [ ! -e %{units}/diskhb-standby.service ]; then
-    systemctl stop diskhb-standby.service || :
-fi
 %{reload_units}
 
 %post qdevice-shim
@@ -232,7 +219,7 @@ fi
 %{helpers}/trigger-volumes
 %{units}/corosync.service.d
 %{units}/diskhb*
-%exclude %{units}/diskhb-standby.service
+%exclude %{units}/diskhb-attributes.service
 %{units}-preset/80-diskhb.preset
 %{_prefix}/lib/sysusers.d/diskhb.conf
 %{_prefix}/lib/udev/rules.d/66-diskhb.rules
@@ -252,13 +239,13 @@ fi
 %{programs}/diskhb-alert
 %dir %{helpers}
 %{helpers}/check-agents-removal
-%{helpers}/diskhb-standby
+%{helpers}/diskhb-attributes
 %{helpers}/pacemaker-state
-%{units}/diskhb-standby.service
+%{units}/diskhb-attributes.service
 %{units}/pacemaker.service.wants
 %{_mandir}/man7/ocf_diskhb_*.7*
 %{_mandir}/man8/diskhb-alert.8*
-%{_mandir}/man8/diskhb-standby.8*
+%{_mandir}/man8/diskhb-attributes.8*
 
 %files qdevice-shim
 %{programs}/corosync-qdevice-tool

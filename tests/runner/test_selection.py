@@ -44,7 +44,7 @@ class Selection(unittest.TestCase):
 
     def test_a_change_selects_all_that_its_files_select(self):
         files = ("resource-agents/ring", "plugin/diskhbd/daemon.cpp", "plugin/quorum/lease/lease.cpp", "plugin/quorum/commands/quorum_verb.cpp",
-                 "plugin/pacemaker/policy/standby_policy.cpp", "diskhb/engine/node.cpp", "README.md", "new/file")
+                 "plugin/pacemaker/policy/attribute_policy.cpp", "diskhb/engine/node.cpp", "README.md", "new/file")
         for pair in itertools.combinations(files, 2):
             self.assertEqual(parts_for(*pair), set.union(*map(parts_for, pair)), pair)
         self.assertLessEqual(parts_for(*files), parts_for("new/file"))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Reads what diskhb-standby needs to know of resources from the CIB, and from the state that
+// Reads what diskhb-attributes needs to know of resources from the CIB, and from the state that
 // crm_mon derives from it. Pure functions.
 #pragma once
 

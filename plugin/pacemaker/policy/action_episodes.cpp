@@ -27,11 +27,6 @@ std::uint32_t id_of(const pacemaker_facts& facts, const std::string& name) {
     return found == facts.names.end() ? 0 : found->first;
 }
 
-std::string name_in(const pacemaker_facts& facts, std::uint32_t node_id) {
-    const auto found = facts.names.find(node_id);
-    return found == facts.names.end() ? fmt::format("node {}", node_id) : found->second;
-}
-
 // 0 for an unfencing, and for a remote node.
 std::uint32_t victim_of(const pacemaker_facts& facts, const fencing_event& event) {
     return event.action == "on" ? 0 : id_of(facts, event.target);
@@ -74,44 +69,21 @@ std::string client_text(const fencing_event& event) {
     return name == "(null)" ? "stonith_admin" : as_detail(name);
 }
 
-std::string resources_text(const std::vector<std::string>& resources) {
-    constexpr std::size_t room_for_rest = 20;
-    std::string text;
-    for (std::size_t index = 0; index < resources.size(); ++index) {
-        if (index != 0 && text.size() + resources[index].size() + room_for_rest >
-                              action_episodes::detail_bytes_max) {
-            return as_detail(fmt::format("{} and {} more", text, resources.size() - index));
-        }
-        text += (index == 0 ? "" : ", ") + resources[index];
-    }
-    return as_detail(text);
-}
-
 std::string request_text(const episode& fencing, const fencing_event& event) {
-    if (fencing.reason != episode_reason::deadline) {
-        return fmt::format("at the request of {} on {}", event.client, event.origin);
-    }
-    return fmt::format(
-        "at the request of diskhb, since {} did not stop within stop_deadline_s{}",
-        fencing.detail.empty() ? "its resources" : fencing.detail,
-        fencing.limit_ms == 0 ? "" : fmt::format(" ({} s)", fencing.limit_ms / 1000));
+    return fmt::format("at the request of {} on {}",
+                       fencing.reason == episode_reason::deadline ? "diskhb" : event.client,
+                       event.origin);
 }
 
-std::string standby_text(const pacemaker_facts& facts, const episode& standby) {
-    auto text = name_in(facts, standby.node) + " is cut off from the network: it goes into standby";
-    if (standby.detail.empty()) {
-        return text;
-    }
-    return standby.deadline_at_ms
-               ? fmt::format("{}, and is fenced unless it stops {} within stop_deadline_s ({} s)",
-                             text, standby.detail, standby.limit_ms / 1000)
-               : fmt::format("{}, and stops {}", text, standby.detail);
+// The detail of a `deadline` names resources, which only the nodes of 0.6.0 know.
+void note_client(episode& fencing, const fencing_event& event) {
+    fencing.reason = is_ours(event) ? episode_reason::deadline : episode_reason::not_ours;
+    fencing.detail = is_ours(event) ? "" : client_text(event);
 }
 
 void finish(episode& ending, episode_end end, std::int64_t at_ms) {
     ending.ended_ms = std::max(at_ms, ending.last_began_ms);
     ending.end = end;
-    ending.deadline_at_ms.reset();
     ending.longest_ms = std::max(ending.longest_ms, *ending.ended_ms - ending.last_began_ms);
 }
 
@@ -128,11 +100,14 @@ bool is_outdated(const episode& each, std::int64_t now_ms) {
 
 // The client is NAME.TAG.PID. stonith_admin 2.1.5 does not know its name yet, and writes "(null)".
 bool is_ours(const fencing_event& event) {
-    return (event.client + ".").find(fmt::format(".{}.", fencing_tag)) != std::string::npos;
+    return (event.client + ".").find(".diskhb.") != std::string::npos;
 }
 
 action_episodes::action_episodes(action_memory former, std::int64_t now_ms)
     : memory_(std::move(former)) {
+    // Version 0.6.0 has its standbys there too, which nothing here would end.
+    std::erase_if(memory_.episodes,
+                  [](const episode& each) { return each.kind != episode_kind::fencing; });
     if (memory_.since_ms <= 0 || memory_.since_ms > now_ms) {
         memory_.since_ms = now_ms;
     }
@@ -141,14 +116,10 @@ action_episodes::action_episodes(action_memory former, std::int64_t now_ms)
 std::vector<action_news> action_episodes::step(const pacemaker_facts& facts, const history* fresh,
                                                std::int64_t now_ms) {
     turn now{facts, now_ms};
-    for (const std::uint32_t node_id : facts.in_our_standby) {
-        follow_standby(now, node_id);
-    }
     if (fresh != nullptr) {
         take_results(now, *fresh);
     }
     follow_requests(now);
-    end_standbys(now);
     forget(now_ms);
     return std::move(now.news);
 }
@@ -194,7 +165,7 @@ void action_episodes::take_results(turn& now, const history& fresh) {
 // When a node joins, the fencers exchange their histories, with the times of their own clocks. So
 // only its time tells whether an entry is new.
 void action_episodes::take_result(turn& now, const fencing_event& result, std::uint32_t node_id) {
-    episode* fencing = latest(episode_kind::fencing, node_id);
+    episode* fencing = latest(node_id);
     const bool is_awaited = fencing != nullptr && fencing->is_in_force();
     const std::int64_t earliest_ms = completed_ms(result);
     const std::int64_t at_ms = std::min(now.now_ms, earliest_ms + rest_of_second_ms);
@@ -244,17 +215,15 @@ void action_episodes::learn_own_fencing(turn& now, const fencing_event& result) 
         std::ranges::count(memory_.episodes, id, &episode::id) != 0) {
         return;
     }
-    const episode heard{
-        .id = id,
-        .kind = episode_kind::fencing,
-        .reason = is_ours(result) ? episode_reason::deadline : episode_reason::not_ours,
-        .node = now.facts.own_id,
-        .others = others_of(now.facts, result),
-        .detail = is_ours(result) ? "" : client_text(result),
-        .began_ms = at_ms,
-        .ended_ms = at_ms + rest_of_second_ms,
-        .end = episode_end::over,
-        .last_began_ms = at_ms};
+    episode heard{.id = id,
+                  .kind = episode_kind::fencing,
+                  .node = now.facts.own_id,
+                  .others = others_of(now.facts, result),
+                  .began_ms = at_ms,
+                  .ended_ms = at_ms + rest_of_second_ms,
+                  .end = episode_end::over,
+                  .last_began_ms = at_ms};
+    note_client(heard, result);
     memory_.episodes.insert(memory_.episodes.begin(), heard);
     now.news.push_back(
         {action_event::was_fenced,
@@ -274,7 +243,7 @@ void action_episodes::follow_requests(turn& now) {
     for (const fencing_event& each : *requests_) {
         const std::uint32_t node_id = victim_of(now.facts, each);
         victims.insert(node_id);
-        const episode* const former = latest(episode_kind::fencing, node_id);
+        const episode* const former = latest(node_id);
         if (node_id != 0 && (former == nullptr || !former->is_in_force())) {
             const episode& fencing = begin_fencing(now, each, node_id, now.now_ms);
             now.news.push_back(
@@ -283,8 +252,7 @@ void action_episodes::follow_requests(turn& now) {
         }
     }
     for (episode& each : memory_.episodes) {
-        if (each.kind == episode_kind::fencing && each.is_in_force() &&
-            !victims.contains(each.node)) {
+        if (each.is_in_force() && !victims.contains(each.node)) {
             finish(each, episode_end::unknown, now.now_ms);
         }
     }
@@ -292,32 +260,16 @@ void action_episodes::follow_requests(turn& now) {
 
 episode& action_episodes::begin_fencing(const turn& now, const fencing_event& request,
                                         std::uint32_t node_id, std::int64_t at_ms) {
-    const episode* const standby = latest(episode_kind::standby, node_id);
-    const bool has_standby = standby != nullptr && standby->is_in_force();
-    auto reason = is_ours(request) ? episode_reason::deadline : episode_reason::not_ours;
-    // Versions before 0.6.0 ask without the tag, as an administrator does.
-    if (!is_ours(request) && request.client.starts_with("stonith_admin") && has_standby &&
-        standby->deadline_at_ms.value_or(INT64_MAX) < at_ms + reading_ms) {
-        reason = episode_reason::unknown;
-    }
-    std::string resources;
-    if (const auto work = now.facts.work.find(node_id); work != now.facts.work.end()) {
-        resources = resources_text(work->second.resources);
-    }
-    if (resources.empty() && (has_standby || has_just_ended(standby, now.now_ms))) {
-        resources = standby->detail;
-    }
-    episode* const former = latest(episode_kind::fencing, node_id);
+    episode* const former = latest(node_id);
     const bool is_retry = has_just_ended(former, now.now_ms) &&
-                          former->end == episode_end::failed && former->reason == reason;
+                          former->end == episode_end::failed &&
+                          (former->reason == episode_reason::deadline) == is_ours(request);
     if (is_retry) {
         before_retry_[node_id] = *former;
     }
-    episode& fencing = begin(episode_kind::fencing, node_id, at_ms, is_retry ? former : nullptr);
-    fencing.reason = reason;
+    episode& fencing = begin(node_id, at_ms, is_retry ? former : nullptr);
+    note_client(fencing, request);
     fencing.others = others_of(now.facts, request);
-    fencing.detail = reason == episode_reason::deadline ? resources : client_text(request);
-    fencing.limit_ms = reason == episode_reason::deadline ? now.facts.stop_deadline_ms : 0;
     return fencing;
 }
 
@@ -328,77 +280,19 @@ episode& action_episodes::part_from_failures(episode& fencing) {
         return fencing;
     }
     const episode attempt = std::exchange(fencing, failures->second);
-    episode& success = begin(episode_kind::fencing, attempt.node, attempt.last_began_ms, nullptr);
+    episode& success = begin(attempt.node, attempt.last_began_ms, nullptr);
     success.reason = attempt.reason;
     success.detail = attempt.detail;
-    success.limit_ms = attempt.limit_ms;
     return success;
 }
 
-void action_episodes::follow_standby(turn& now, std::uint32_t node_id) {
-    episode* standby = latest(episode_kind::standby, node_id);
-    if (standby == nullptr || !standby->is_in_force()) {
-        const bool is_return =
-            has_just_ended(standby, now.now_ms) && !is_fenced_since(node_id, standby->began_ms);
-        standby = &begin(episode_kind::standby, node_id, now.now_ms, is_return ? standby : nullptr);
-        standby->reason = episode_reason::unserved;
-        unannounced_.insert(node_id);
-    }
-    if (now.facts.stop_deadline_ms != 0) {
-        standby->limit_ms = now.facts.stop_deadline_ms;
-    }
-    const auto work = now.facts.work.find(node_id);
-    // The resources of a fenced node have not stopped, although Pacemaker no longer shows them.
-    if (!now.facts.members.contains(node_id) || is_fenced_since(node_id, standby->last_began_ms)) {
-        standby->deadline_at_ms.reset();
-    } else if (work != now.facts.work.end()) {
-        standby->detail = resources_text(work->second.resources);
-        // It is converted from another clock, so it jitters.
-        const auto& at_ms = work->second.deadline_at_ms;
-        if (!at_ms || !standby->deadline_at_ms ||
-            std::abs(*at_ms - *standby->deadline_at_ms) > rest_of_second_ms) {
-            standby->deadline_at_ms = at_ms;
-        }
-    }
-    const bool is_told_now =
-        work != now.facts.work.end() || now.now_ms - standby->last_began_ms >= work_wait_ms;
-    if (is_told_now && unannounced_.erase(node_id) != 0) {
-        now.news.push_back({action_event::standby_begins, standby_text(now.facts, *standby)});
-    }
-}
-
-void action_episodes::end_standbys(turn& now) {
-    for (episode& each : memory_.episodes) {
-        if (each.kind != episode_kind::standby || !each.is_in_force() ||
-            now.facts.in_our_standby.contains(each.node)) {
-            continue;
-        }
-        if (unannounced_.erase(each.node) != 0) {
-            now.news.push_back({action_event::standby_begins, standby_text(now.facts, each)});
-        }
-        const bool is_gone = !now.facts.members.contains(each.node) ||
-                             is_fenced_since(each.node, each.last_began_ms);
-        finish(each, is_gone ? episode_end::superseded : episode_end::over, now.now_ms);
-        now.news.push_back({action_event::standby_ends,
-                            fmt::format("the standby of {} ends{}", name_in(now.facts, each.node),
-                                        is_gone ? ", since it has left the cluster" : "")});
-    }
-}
-
-bool action_episodes::is_fenced_since(std::uint32_t node_id, std::int64_t time_ms) {
-    const episode* const fencing = latest(episode_kind::fencing, node_id);
-    return fencing != nullptr && fencing->end == episode_end::over && fencing->ended_ms >= time_ms;
-}
-
-episode* action_episodes::latest(episode_kind kind, std::uint32_t node_id) {
-    const auto found = std::find_if(
-        memory_.episodes.rbegin(), memory_.episodes.rend(),
-        [&](const episode& each) { return each.kind == kind && each.node == node_id; });
+episode* action_episodes::latest(std::uint32_t node_id) {
+    const auto found = std::find_if(memory_.episodes.rbegin(), memory_.episodes.rend(),
+                                    [&](const episode& each) { return each.node == node_id; });
     return found == memory_.episodes.rend() ? nullptr : &*found;
 }
 
-episode& action_episodes::begin(episode_kind kind, std::uint32_t node_id, std::int64_t at_ms,
-                                episode* continued) {
+episode& action_episodes::begin(std::uint32_t node_id, std::int64_t at_ms, episode* continued) {
     if (continued != nullptr) {
         ++continued->times;
         continued->last_began_ms = at_ms;
@@ -406,12 +300,15 @@ episode& action_episodes::begin(episode_kind kind, std::uint32_t node_id, std::i
         continued->end.reset();
         return *continued;
     }
-    auto id = fmt::format("{}-{}-{}", boost::describe::enum_to_string(kind, ""), node_id, at_ms);
+    auto id = fmt::format("fencing-{}-{}", node_id, at_ms);
     while (std::ranges::count(memory_.episodes, id, &episode::id) != 0) {
         id += '+';
     }
-    return memory_.episodes.emplace_back(episode{
-        .id = id, .kind = kind, .node = node_id, .began_ms = at_ms, .last_began_ms = at_ms});
+    return memory_.episodes.emplace_back(episode{.id = id,
+                                                 .kind = episode_kind::fencing,
+                                                 .node = node_id,
+                                                 .began_ms = at_ms,
+                                                 .last_began_ms = at_ms});
 }
 
 // The oldest come first.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Makes the episodes of our standbys, and of everybody's fencings, from what Pacemaker shows. Each
-// node runs it, and it decides nothing. A pure state machine, step(input, now) -> news; not
-// thread-safe. Times are Unix times.
+// Makes the episodes of everybody's fencings from what Pacemaker shows. Each node runs it, and it
+// decides nothing. A pure state machine, step(input, now) -> news; not thread-safe. Times are Unix
+// times.
 #pragma once
 
 #include <map>
@@ -12,29 +12,16 @@
 
 namespace diskhb::rules {
 
-// stonith_admin appends it to its name, which Pacemaker's history shows as the client.
-inline constexpr const char* fencing_tag = "diskhb";
-// Whether diskhb has asked for it.
+// Whether a node of version 0.6.0 has asked for it, at the deadline of its standby.
 bool is_ours(const control::fencing_event& event);
-
-// What a node still has to stop.
-struct remaining_work {
-    std::vector<std::string> resources{};
-    std::optional<std::int64_t> deadline_at_ms{};  // if it will be fenced then
-};
 
 struct pacemaker_facts {
     std::uint32_t own_id = 0;
     std::map<std::uint32_t, std::string> names{};  // without remote nodes
     std::set<std::uint32_t> members{};
-    std::set<std::uint32_t> in_our_standby{};
-    std::map<std::uint32_t, remaining_work> work{};  // of the nodes for which it is known
-    std::int64_t stop_deadline_ms = 0;
 };
 
 enum class action_event {
-    standby_begins,
-    standby_ends,
     fencing_requested,
     node_fenced,
     fencing_failed,
@@ -68,15 +55,13 @@ class action_episodes {
     static constexpr std::int64_t fresh_ms = 60L * 1000;
     // A node takes so long, at most, from its fencing to the start of Pacemaker.
     static constexpr std::int64_t boot_ms = 3600L * 1000;
-    // The news of a standby waits so long for the names of the resources.
-    static constexpr std::int64_t work_wait_ms = 2000;
 
     action_episodes(action_memory former, std::int64_t now_ms);
 
     // `fresh` is the fencer's history if that has just been read, and otherwise null.
     std::vector<action_news> step(const pacemaker_facts& facts, const history* fresh,
                                   std::int64_t now_ms);
-    // If so, step() is needed only for a standby or a fresh history.
+    // If so, step() is needed only for a fresh history.
     bool is_at_rest(std::int64_t now_ms) const;
     const action_memory& memory() const noexcept { return memory_; }
 
@@ -95,18 +80,13 @@ class action_episodes {
     control::episode& begin_fencing(const turn& now, const control::fencing_event& request,
                                     std::uint32_t node_id, std::int64_t at_ms);
     control::episode& part_from_failures(control::episode& fencing);
-    void follow_standby(turn& now, std::uint32_t node_id);
-    void end_standbys(turn& now);
-    bool is_fenced_since(std::uint32_t node_id, std::int64_t time_ms);
-    control::episode* latest(control::episode_kind kind, std::uint32_t node_id);
-    control::episode& begin(control::episode_kind kind, std::uint32_t node_id, std::int64_t at_ms,
-                            control::episode* continued);
+    control::episode* latest(std::uint32_t node_id);
+    control::episode& begin(std::uint32_t node_id, std::int64_t at_ms, control::episode* continued);
     void forget(std::int64_t now_ms);
 
     action_memory memory_;
     std::optional<history> requests_;  // pending; unset until the history has been read
     std::map<std::uint32_t, control::episode> before_retry_;  // failed fencings, by node
-    std::set<std::uint32_t> unannounced_;                     // standbys
 };
 
 }  // namespace diskhb::rules

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Whether an idle Pacemaker is likely to stay idle. It is also idle between two commands of an
-// administrator, and just before a standby of diskhb's. A pure state machine; not thread-safe.
+// administrator, and just after a change of the network. A pure state machine; not thread-safe.
 #pragma once
 
-#include <algorithm>
 #include <utility>
 
 #include "plugin/paths/policy/node_role.hpp"
@@ -24,10 +23,7 @@ class pause_watch {
             changed_at_ = now;
         }
         if (std::exchange(outlook_, outlook) != outlook) {
-            const node_roles seen = outlook.roles.value_or(node_roles());
-            const bool is_standby_near = std::ranges::any_of(
-                seen.roles, [](auto each) { return each.second == node_role::apart; });
-            settles_at_ = now + pause + (is_standby_near ? seen.lost_after : time(0));
+            settles_at_ = now + pause;
         }
         return now >= settles_at_ &&
                (now - changed_at_ >= pause || now - restless_since_ >= patience);

@@ -26,16 +26,15 @@ install(TARGETS diskhb-pacemaker-state DESTINATION ${DISKHB_LIBEXEC_DIR}
 
 # The unit beside Pacemaker.
 pkg_check_modules(pacemaker_fencing REQUIRED IMPORTED_TARGET pacemaker-fencing)
-add_executable(diskhb-standby action_reporter.cpp address_sweeper.cpp agent_files.cpp attribute_writer.cpp
-    diskhbd_link.cpp episode_sender.cpp fencer_connection.cpp fencing_reader.cpp
-    former_keeper.cpp idle_question.cpp pacemaker_view.cpp result_cleaner.cpp
-    standby_keeper.cpp standby_main.cpp transition_delay.cpp unit_memory.cpp)
+add_executable(diskhb-attributes action_reporter.cpp address_sweeper.cpp agent_files.cpp attribute_writer.cpp
+    attributes_main.cpp diskhbd_link.cpp episode_sender.cpp fencer_connection.cpp fencing_reader.cpp
+    idle_question.cpp leftover_remover.cpp pacemaker_view.cpp result_cleaner.cpp)
 each_by_itself(fencer_connection.cpp)
 set_source_files_properties(fencer_connection.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
-target_include_directories(diskhb-standby PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/diskhb)
-target_link_libraries(diskhb-standby PRIVATE diskhb_cib_connection diskhb_pacemaker
+target_include_directories(diskhb-attributes PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/diskhb)
+target_link_libraries(diskhb-attributes PRIVATE diskhb_cib_connection diskhb_pacemaker
     PkgConfig::pacemaker_fencing)
-target_link_options(diskhb-standby PRIVATE -Wl,--as-needed)
-optimize_less(-Og diskhb-standby)
-use_headers(diskhb_plugin_headers diskhb-standby)
-install(TARGETS diskhb-standby DESTINATION ${DISKHB_LIBEXEC_DIR} COMPONENT resource-agents)
+target_link_options(diskhb-attributes PRIVATE -Wl,--as-needed)
+optimize_less(-Og diskhb-attributes)
+use_headers(diskhb_plugin_headers diskhb-attributes)
+install(TARGETS diskhb-attributes DESTINATION ${DISKHB_LIBEXEC_DIR} COMPONENT resource-agents)

@@ -7,17 +7,16 @@
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/host/file.hpp"
+#include "plugin/pacemaker/cib/pacemaker_nodes.hpp"
 
 namespace diskhb::pacemaker {
 namespace {
 
-constexpr const char* action_memory_path = "/run/diskhb-standby/episodes";
+constexpr const char* action_memory_path = "/run/diskhb-attributes/episodes";
 
-std::int64_t in_ms(moment time) {
-    return std::chrono::duration_cast<std::chrono::milliseconds>(time).count();
+std::int64_t unix_now_ms() {
+    return std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
 }
-
-std::int64_t unix_now_ms() { return in_ms(std::chrono::system_clock::now().time_since_epoch()); }
 
 rules::action_memory former_actions() {
     rules::action_memory memory;
@@ -26,19 +25,13 @@ rules::action_memory former_actions() {
 }
 
 // The messages, for tests/admin/references:
-// - standby_begins (warning): diskhb has put a node into standby; the text names its resources
-// - standby_ends (info): that standby has ended
-// - fencing_requested (warning): diskhb, Pacemaker or an administrator has asked for a fencing
+// - fencing_requested (warning): Pacemaker or an administrator has asked for a fencing
 // - node_fenced (warning): a node was fenced; the text says at whose request
 // - fencing_failed (err): an attempt to fence a node has failed
 void log_news(spdlog::logger& log, const rules::action_news& news) {
     namespace id = daemon::message_id;
     using enum rules::action_event;
     switch (news.event) {
-        case standby_begins:
-            return daemon::log_event(log, spdlog::level::warn, news.text, id::standby_begins);
-        case standby_ends:
-            return daemon::log_event(log, spdlog::level::info, news.text, id::standby_ends);
         case fencing_requested:
             return daemon::log_event(log, spdlog::level::warn, news.text, id::fencing_requested);
         case node_fenced:
@@ -53,48 +46,27 @@ void log_news(spdlog::logger& log, const rules::action_news& news) {
 }  // namespace
 
 action_reporter::action_reporter(boost::asio::io_context& loop, spdlog::logger& log,
-                                 const pacemaker_view& view, const standby_keeper& keeper)
+                                 const pacemaker_view& view)
     : log_(log),
       view_(view),
-      keeper_(keeper),
       reader_(loop, log),
       episodes_(former_actions(), unix_now_ms()),
       sender_(loop) {}
 
 void action_reporter::step(const diskhbd_link* diskhbd) {
-    const bool has_standby = !view_.latest().in_our_standby.empty();
-    const auto history = reader_.step(has_standby || !keeper_.policy().deadlines().empty());
+    const auto history = reader_.step();
     const std::int64_t now_ms = unix_now_ms();
-    if (history || has_standby || !episodes_.is_at_rest(now_ms)) {
+    if (history || !episodes_.is_at_rest(now_ms)) {
+        const model::xml_node& cib = view_.latest().cib;
+        const rules::pacemaker_facts facts{view_.own_id(), model::node_names_in(cib),
+                                           model::members_in(cib)};
         for (const rules::action_news& news :
-             episodes_.step(facts(diskhbd, now_ms), history ? &*history : nullptr, now_ms)) {
+             episodes_.step(facts, history ? &*history : nullptr, now_ms)) {
             log_news(log_, news);
         }
         remember();
     }
     send(diskhbd);
-}
-
-rules::pacemaker_facts action_reporter::facts(const diskhbd_link* diskhbd,
-                                              std::int64_t now_ms) const {
-    const auto& latest = view_.latest();
-    rules::pacemaker_facts found{view_.own_id(), model::node_names_in(latest.cib),
-                                 model::members_in(latest.cib), latest.in_our_standby};
-    const auto& nodes = keeper_.nodes();
-    if (diskhbd == nullptr || !diskhbd->outlook().roles || !nodes) {
-        return found;
-    }
-    found.stop_deadline_ms = in_ms(diskhbd->outlook().roles->deadline);
-    for (const auto& [node_id, resources] : nodes->services) {
-        found.work[node_id].resources = resources;
-    }
-    for (const auto& [node_id, deadline] : keeper_.policy().deadlines()) {
-        if (nodes->cluster.can_fence && found.work.contains(node_id)) {
-            found.work[node_id].deadline_at_ms =
-                now_ms + in_ms(deadline.since - this_moment()) + found.stop_deadline_ms;
-        }
-    }
-    return found;
 }
 
 // Without the link, a restart of diskhbd goes unnoticed, so each minute counts as one.
@@ -118,7 +90,7 @@ void action_reporter::remember() {
     const auto problem =
         cli::write_record(action_memory_path, control::json_text(control::as_json(remembered_)));
     if (std::exchange(memory_problem_, problem) != problem && !problem.empty()) {
-        log_.warn("a restart of this unit would lose track of a standby or fencing: {}", problem);
+        log_.warn("a restart of this unit would lose track of a fencing: {}", problem);
     }
 }
 

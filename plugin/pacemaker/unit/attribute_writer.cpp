@@ -121,14 +121,13 @@ bool attribute_writer::step(attribute_set& set, bool is_idle) {
 }
 
 // A standby stops the agents, but the attributes stay, so that its end need not wait for them. Only
-// our own standby leaves diskhb-copyd running.
+// a standby of version 0.6.0 leaves diskhb-copyd running.
 bool attribute_writer::is_active(const attribute_set& set) const {
     if (is_started(set.resources.front())) {
         return true;
     }
-    const bool stands_by = set.agent.kind == agent_kind::copy
-                               ? view_.latest().in_our_standby.contains(view_.own_id())
-                               : view_.latest().is_in_standby;
+    const bool stands_by = set.agent.kind == agent_kind::copy ? view_.latest().is_in_our_standby
+                                                              : view_.latest().is_in_standby;
     return stands_by && !set.agent.written.empty();
 }
 

@@ -17,7 +17,7 @@ class attribute_writer {
     attribute_writer(boost::asio::io_context& loop, spdlog::logger& log, pacemaker_view& view);
 
     void step(const rules::network_outlook& outlook);
-    // For a short time only, since a standby waits for it.
+    // For a short time only, since the loop turns quickly meanwhile.
     bool is_writing() const;
     bool is_reading() const;
 

@@ -75,17 +75,6 @@ std::optional<std::string> cib_connection::query() {
     return reinterpret_cast<const char*>(xmlBufferContent(text.get()));
 }
 
-std::string cib_connection::modify(const char* section, const std::string& xml) {
-    if (!is_open()) {
-        return problem_of(-ENOTCONN);
-    }
-    const std::unique_ptr<xmlDoc, void (*)(xmlDoc*)> update(
-        xmlReadMemory(xml.data(), static_cast<int>(xml.size()), nullptr, nullptr, XML_PARSE_NONET),
-        xmlFreeDoc);
-    return problem_of(as_cib(cib_)->cmds->modify(
-        as_cib(cib_), section, xmlDocGetRootElement(update.get()), cib_sync_call));
-}
-
 std::string cib_connection::remove(const std::string& xpath) {
     const int result = is_open() ? as_cib(cib_)->cmds->remove(as_cib(cib_), xpath.c_str(), nullptr,
                                                               int{cib_xpath} | int{cib_sync_call})

@@ -26,8 +26,7 @@ class cib_connection {
     // Connects if necessary. Unset if Pacemaker does not answer; problem() then says why.
     std::optional<std::string> query();
     const std::string& problem() const noexcept { return problem_; }
-    // These return the problem, if any. It is none if the XPath finds nothing.
-    std::string modify(const char* section, const std::string& xml);
+    // Returns the problem, if any. It is none if the XPath finds nothing.
     std::string remove(const std::string& xpath);
 
   private:

@@ -26,7 +26,7 @@ bool fencer_connection::open() {
     close();
     stonith_t* const fencer = stonith_api_new();
     fencer_ = fencer;
-    if (fencer == nullptr || fencer->cmds->connect(fencer, "diskhb-standby", nullptr) != 0 ||
+    if (fencer == nullptr || fencer->cmds->connect(fencer, "diskhb-attributes", nullptr) != 0 ||
         fencer->cmds->register_notification(
             fencer, "st_notify_history", [](stonith_t*, stonith_event_t*) { ++history_changes; }) !=
             0) {

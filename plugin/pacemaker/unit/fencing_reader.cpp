@@ -16,7 +16,7 @@ constexpr std::chrono::seconds failure_pause_most{64};
 
 }  // namespace
 
-std::optional<std::vector<control::fencing_event>> fencing_reader::step(bool is_urgent) {
+std::optional<std::vector<control::fencing_event>> fencing_reader::step() {
     if (!run_) {
         const auto changes = fencer_connection::changes_so_far();
         if ((changes_read_ != changes || !connection_.is_open()) && this_moment() >= read_at_) {
@@ -34,7 +34,7 @@ std::optional<std::vector<control::fencing_event>> fencing_reader::step(bool is_
     run_.reset();
     bool has_failed = !status.connected;
     // The library has no timeout, so it is called only when the fencer has just answered.
-    if (status.connected && !connection_.is_open() && !is_urgent) {
+    if (status.connected && !connection_.is_open()) {
         has_failed = !connection_.open();
         changes_read_.reset();
     }

@@ -15,9 +15,8 @@ class fencing_reader {
   public:
     fencing_reader(boost::asio::io_context& loop, spdlog::logger& log) : loop_(loop), log_(log) {}
 
-    // Returns the history when it has arrived. While `is_urgent`, it makes no connection, and so
-    // waits for nothing.
-    std::optional<std::vector<control::fencing_event>> step(bool is_urgent);
+    // Returns the history when it has arrived.
+    std::optional<std::vector<control::fencing_event>> step();
     bool is_reading() const noexcept { return run_.has_value(); }
 
   private:

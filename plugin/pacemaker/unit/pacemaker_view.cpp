@@ -9,7 +9,7 @@ namespace {
 // Rules can depend on the time.
 constexpr std::chrono::seconds state_lasts{10};
 
-// Our attributes must not make a standby wait for crm_mon once more.
+// Our attributes must not make a virtual IP wait for crm_mon once more.
 std::string without_reports(const model::xml_node& cib) {
     return cib.text_without(
         "/cib/@*[name()!='have-quorum' and name()!='dc-uuid']|/cib/status/*/transient_attributes/*/"
@@ -55,14 +55,14 @@ bool pacemaker_view::renew() {
     queried_at_ = this_moment();
     if (!state_ || queried_at_ - state_at_ > state_lasts || !state_->has("summary") ||
         without_reports(cib) != without_reports(latest_.cib)) {
-        forget_state();
+        state_.reset();
     }
     is_known_ = own_id_ != 0 && cib.has("/cib/configuration");
     if (is_known_) {
         latest_ = {cib,
                    model::agent_resources_in(cib, own_id_),
-                   model::nodes_in_our_standby(cib),
                    model::is_in_standby(cib, own_id_),
+                   cib.has(model::our_standby_xpath(own_id_)),
                    model::virtual_addresses_in(cib),
                    model::former_degraded_results(cib, own_id_),
                    latest_.number + 1};
@@ -80,12 +80,6 @@ const model::xml_node* pacemaker_view::state() {
             tool_timeout);
     }
     return state_ ? &*state_ : nullptr;
-}
-
-void pacemaker_view::forget_state() {
-    state_.reset();
-    state_run_.reset();
-    has_state_just_come_ = false;
 }
 
 }  // namespace diskhb::pacemaker

@@ -3,8 +3,6 @@
 // tools. Main thread only.
 #pragma once
 
-#include <set>
-
 #include "plugin/pacemaker/cib/pacemaker_agents.hpp"
 #include "plugin/pacemaker/cib/pacemaker_resources.hpp"
 #include "plugin/pacemaker/unit/cib_connection.hpp"
@@ -18,8 +16,8 @@ class pacemaker_view {
     struct snapshot {
         model::xml_node cib{""};
         std::vector<model::agent_resource> agents{};
-        std::set<std::uint32_t> in_our_standby{};
         bool is_in_standby = false;  // this node, by anybody
+        bool is_in_our_standby = false;
         std::multimap<std::string, std::string> virtual_addresses{};
         std::vector<model::degraded_result> degraded{};  // on this node
         unsigned long number = 0;                        // of the query
@@ -29,18 +27,15 @@ class pacemaker_view {
 
     // Begins a turn of the loop: takes what the tools have said.
     void collect();
-    // Queries if the CIB has changed, and the last query is older than `pause`. These return false
+    // Queries if the CIB has changed, and the last query is older than `pause`. Returns false
     // if Pacemaker does not answer.
     bool follow(moment pause);
-    bool renew();
 
     const snapshot& latest() const noexcept { return latest_; }
     // Where the resources run, and which are managed, depends on rules that only Pacemaker's
     // scheduler knows, and its library is not for others. So this runs crm_mon after a change, and
     // returns null until a later turn.
     const model::xml_node* state();
-    bool has_state_just_come() const noexcept { return has_state_just_come_; }
-    void forget_state();
     // See idle_question::ask().
     bool is_idle() { return idle_.ask(latest_.cib, own_id_); }
     bool is_asking() const noexcept { return id_run_ || state_run_ || idle_.is_open(); }
@@ -48,8 +43,10 @@ class pacemaker_view {
     cib_connection& connection() noexcept { return connection_; }
 
   private:
+    bool renew();
+
     boost::asio::io_context& loop_;
-    cib_connection connection_{"diskhb-standby", cib_use::follow_and_change};
+    cib_connection connection_{"diskhb-attributes", cib_use::follow_and_change};
     snapshot latest_;
     std::optional<model::xml_node> state_;
     std::optional<tool_run> state_run_;

@@ -4,7 +4,10 @@
 #include <spdlog/logger.h>
 
 #include <array>
+#include <sstream>
 
+#include "base/content_of.hpp"
+#include "plugin/host/file.hpp"
 #include "plugin/pacemaker/cib/pacemaker_nodes.hpp"
 
 namespace diskhb::pacemaker {
@@ -12,8 +15,25 @@ namespace {
 
 constexpr std::chrono::seconds cleanup_timeout{20};
 constexpr std::chrono::seconds forget_again_after{5};
+constexpr const char* outage_memory_path = "/run/diskhb-attributes/memory";
+
+std::optional<rules::outage_cleanup::outage> former_outage() {
+    using std::chrono::seconds;
+    std::istringstream words(content_of(outage_memory_path));
+    std::uint32_t began = 0;
+    unsigned nodes = 0;
+    std::uint32_t eased = 0;
+    if (!(words >> began >> nodes >> eased) || began == 0) {
+        return std::nullopt;
+    }
+    return rules::outage_cleanup::outage{seconds(began), nodes,
+                                         eased != 0 ? std::optional(seconds(eased)) : std::nullopt};
+}
 
 }  // namespace
+
+result_cleaner::result_cleaner(boost::asio::io_context& loop, spdlog::logger& log)
+    : loop_(loop), log_(log), policy_(former_outage()) {}
 
 void result_cleaner::step(pacemaker_view& view, unsigned nodes_on_ring, bool is_calm) {
     const auto now = std::chrono::floor<std::chrono::seconds>(
@@ -38,22 +58,31 @@ void result_cleaner::step(pacemaker_view& view, unsigned nodes_on_ring, bool is_
     if (!running_ && !commands_.empty()) {
         running_.emplace(loop_, commands_.front(), cleanup_timeout);
     }
+    remember();
+}
+
+void result_cleaner::remember() {
+    const auto outage = policy_.current().value_or(rules::outage_cleanup::outage());
+    const auto text = fmt::format("{} {} {}", outage.began.count(), outage.nodes,
+                                  outage.eased_at.value_or(std::chrono::seconds(0)).count());
+    if (std::exchange(remembered_, text) == text) {
+        return;
+    }
+    if (const auto problem = cli::write_record(outage_memory_path, text); !problem.empty()) {
+        log_.warn("a restart of this unit would lose track of an outage: {}", problem);
+    }
 }
 
 void result_cleaner::sweep(pacemaker_view& view, std::chrono::seconds now) {
     const model::xml_node* const state = view.follow({}) ? view.state() : nullptr;
-    if (state == nullptr) {
+    if (state == nullptr || !state->has("summary")) {
         return;
     }
     const model::xml_node& cib = view.latest().cib;
-    const auto nodes = model::pacemaker_nodes_in(*state, cib);
-    if (!nodes) {
-        return;
-    }
     const auto found = model::open_operations_in(*state, cib, view.own_id());
     has_found_any_ = !found.empty();
     const bool is_idle = has_found_any_ && view.is_idle();
-    for (const auto& order : policy_.sweep(found, nodes->cluster.can_fence, is_idle, now)) {
+    for (const auto& order : policy_.sweep(found, model::can_fence(*state), is_idle, now)) {
         constexpr std::array what{"fail count", "start", "stop"};
         log_.info("cleaning up the {} of {}, which has failed without the network",
                   what.at(static_cast<std::size_t>(order.kind)), order.resource);

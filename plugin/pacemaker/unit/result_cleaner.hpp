@@ -13,18 +13,17 @@ namespace diskhb::pacemaker {
 
 class result_cleaner {
   public:
-    result_cleaner(boost::asio::io_context& loop, spdlog::logger& log,
-                   const std::optional<rules::outage_cleanup::outage>& former)
-        : loop_(loop), log_(log), policy_(former) {}
+    // Goes on with the outage of an earlier process.
+    result_cleaner(boost::asio::io_context& loop, spdlog::logger& log);
 
     // `is_calm`: no recovery can be near.
     void step(pacemaker_view& view, unsigned nodes_on_ring, bool is_calm);
     bool is_working() const noexcept { return !commands_.empty(); }
-    const rules::outage_cleanup& policy() const noexcept { return policy_; }
 
   private:
     void sweep(pacemaker_view& view, std::chrono::seconds now);
     void forget_degraded(pacemaker_view& view);
+    void remember();
 
     boost::asio::io_context& loop_;
     spdlog::logger& log_;
@@ -33,6 +32,7 @@ class result_cleaner {
     std::optional<tool_run> running_;
     bool has_found_any_ = false;  // in the last round
     moment forget_at_{0};
+    std::string remembered_;
 };
 
 }  // namespace diskhb::pacemaker

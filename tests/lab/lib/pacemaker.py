@@ -96,12 +96,12 @@ class Pacemaker:
                 file.write(agent)
                 os.fchmod(file.fileno(), 0o755)
             if self.lab.ring:
-                systemd.install_standby(node)
+                systemd.install_attributes(node)
 
     def start_on(self, node):
         words = [f"{key}={value}" for key, value in self.environment.items()]
         node.start_process("pacemakerd", ["env", *words, "pacemakerd", "-f"])
-        systemd.start_standby(node)
+        systemd.start_attributes(node)
 
     def any_node(self):
         """A node for queries."""
@@ -134,7 +134,7 @@ class Pacemaker:
         wait_until(lambda: self.is_idle(self.state()), 60, "Pacemaker to finish its actions", 0.3)
 
     def standbys(self, node=None, check=True):
-        """{node: value} of the standbys that end with a reboot, as diskhb's does. Without `check`, a failed query finds none."""
+        """{node: value} of the standbys that end with a reboot, as that of 0.6.0 does. Without `check`, a failed query finds none."""
         done = (node or self.any_node()).run(["cibadmin", "--query", "--scope", "status"], check=check)
         return {each.get("uname"): pair.get("value") for each in (xml.fromstring(done.stdout) if done.returncode == 0 else ())
                 for pair in each.findall(".//nvpair[@name='standby'][@value]")}

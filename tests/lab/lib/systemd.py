@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The lab's stand-in for systemd. A node has a script as its systemctl, which starts the daemons through as_unit.
 
-A daemon that ends stays down, so that a test can kill it. There are two exceptions. diskhb-standby runs as long as Pacemaker,
-and starts again after a crash. After supervise(), the script only asks for a daemon, and a Unit of the test runs it.
+A daemon that ends stays down, so that a test can kill it. There are two exceptions. diskhb-attributes runs as long as Pacemaker,
+and starts again after a crash. So does diskhb-standby on a node that has this program of 0.6.0.
+After supervise(), the script only asks for a daemon, and a Unit of the test runs it.
 """
 import os
 import pathlib
@@ -18,8 +19,8 @@ STOP_S = 10
 SYSTEMCTL = "/run/systemctl"  # shells.prepare() puts it into the PATH
 STARTED = "/run/started"
 SUPERVISED = "/run/lab-supervised"
-STANDBY = "/usr/sbin/diskhb-standby"  # the lab has an overlay only there
-STANDBY_LOG = "/var/log/diskhb-standby.log"
+ATTRIBUTES = "/usr/sbin/diskhb-attributes"  # the lab has an overlay only there
+ATTRIBUTES_LOG = "/var/log/diskhb-attributes.log"
 SCRIPT = """#!/bin/sh
 units= now= verb=
 for word in "$@"; do
@@ -59,24 +60,24 @@ stop_daemon() {
         rm /run/$1.pid
     fi
 }
-# The pid file of diskhb-standby names the process of the verb `supervise`, which exists while the unit is active.
-has_standby() { grep -qs supervise "/proc/$(cat /run/diskhb-standby.pid 2>/dev/null)/cmdline"; }
-start_standby() { # [PID of pacemakerd]
-    [ -x STANDBY ] && ! has_standby || return 0
-    if [ -n "$1" ]; then echo $1 >/run/lab-part-of; else grep -q @pacemakerd /proc/net/unix || return 0; fi
-    mkdir -p /run/diskhb-standby
-    detach diskhb-standby SYSTEMCTL supervise
+# These take a unit beside Pacemaker. Its pid file names the process of the verb `supervise`, which exists while it is active.
+has_beside() { grep -qs supervise "/proc/$(cat /run/$1.pid 2>/dev/null)/cmdline"; }
+start_beside() { # UNIT [PID of pacemakerd]
+    [ -x /usr/sbin/$1 ] && ! has_beside $1 || return 0
+    if [ -n "$2" ]; then echo $2 >/run/lab-part-of; else grep -q @pacemakerd /proc/net/unix || return 0; fi
+    mkdir -p /run/$1
+    detach $1 SYSTEMCTL supervise $1
 }
-stop_standby() {
-    ! has_standby || kill -s TERM -- "-$(cat /run/diskhb-standby.pid)"
-    while has_standby; do sleep 0.05; done
-    rm -f /run/diskhb-standby.pid
+stop_beside() {
+    ! has_beside $1 || kill -s TERM -- "-$(cat /run/$1.pid)"
+    while has_beside $1; do sleep 0.05; done
+    rm -f /run/$1.pid
 }
 start() {
     case $1 in
         diskhbd | diskhb-quorumd | diskhb-copyd) start_daemon $1 /usr/sbin/$1 --config /etc/diskhb/diskhb.toml ;;
         diskhb-watch) start_daemon $1 diskhb watch --serve ;;
-        diskhb-standby) start_standby ;;
+        diskhb-attributes | diskhb-standby) start_beside $1 ;;
         corosync-qdevice) start diskhb-quorumd ;;
         corosync | pacemaker) echo "$1" >>STARTED ;;  # they run
     esac
@@ -84,9 +85,9 @@ start() {
 stop() {
     case $1 in
         diskhbd | diskhb-quorumd | diskhb-copyd | diskhb-watch) stop_daemon $1 ;;
-        diskhb-standby)
-            stop_standby
-            [ $verb = restart ] || [ ! -e /run/lab-part-of ] || rm -rf /run/diskhb-standby
+        diskhb-attributes | diskhb-standby)
+            stop_beside $1
+            [ $verb = restart ] || [ ! -e /run/lab-part-of ] || rm -rf /run/$1
             ;;
     esac
 }
@@ -122,11 +123,12 @@ case $verb in
         done
         ;;
     # These two verbs are the lab's own.
-    pacemaker-runs) start_standby $units ;;
+    pacemaker-runs) for unit in diskhb-attributes diskhb-standby; do start_beside $unit $units; done ;;
     supervise)
-        (while [ -x STANDBY ]; do setpriv --bounding-set=CAPABILITIES --no-new-privs STANDBY; sleep 1; done) &
+        set -- $units
+        (while [ -x /usr/sbin/$1 ]; do setpriv --bounding-set=CAPABILITIES --no-new-privs /usr/sbin/$1; sleep 1; done) &
         while read -r pid </run/lab-part-of; [ -e "/proc/$pid/exe" ]; do sleep 1; done
-        rm -rf /run/diskhb-standby /run/diskhb-standby.pid
+        rm -rf /run/$1 /run/$1.pid
         kill 0
         ;;
 esac
@@ -142,8 +144,8 @@ def install(node):
     """Writes the script once, since it may be running later."""
     script = pathlib.Path(node.holder.path(SYSTEMCTL))
     if not script.exists():
-        capabilities = ",+".join(["-all", *re.findall(r"CAP_(\w+)", settings("diskhb-standby")["CapabilityBoundingSet"])]).lower()
-        words = {"AS_UNIT": AS_UNIT, "CAPABILITIES": capabilities, "STANDBY": STANDBY, "STARTED": STARTED, "SUPERVISED": SUPERVISED, "SYSTEMCTL": SYSTEMCTL}
+        capabilities = ",+".join(["-all", *re.findall(r"CAP_(\w+)", settings("diskhb-attributes")["CapabilityBoundingSet"])]).lower()
+        words = {"AS_UNIT": AS_UNIT, "CAPABILITIES": capabilities, "STARTED": STARTED, "SUPERVISED": SUPERVISED, "SYSTEMCTL": SYSTEMCTL}
         script.write_text(re.sub("|".join(words), lambda found: words[found[0]], SCRIPT), "utf-8")
         script.chmod(0o755)
 
@@ -159,31 +161,31 @@ def has_failed(node, name):
     return bool(pid) and not is_running(int(pid))
 
 
-def install_standby(node):
-    """Like the package, this starts the unit if Pacemaker runs. A control and an earlier release lack the program."""
+def install_attributes(node):
+    """Like the package, this starts the unit if Pacemaker runs. A control and version 0.6.0 lack the program."""
     install(node)
-    node.run(["ln", "-sf", node.lab.binary("bin/diskhb-standby"), STANDBY])
-    start_standby(node)
+    node.run(["ln", "-sf", node.lab.binary("bin/diskhb-attributes"), ATTRIBUTES])
+    start_attributes(node)
 
 
-def start_standby(node):
+def start_attributes(node):
     """Call it after each start of Pacemaker."""
-    if node.is_up("pacemakerd") and os.path.lexists(node.holder.path(STANDBY)):
+    if node.is_up("pacemakerd") and os.path.lexists(node.holder.path(ATTRIBUTES)):
         node.run([SYSTEMCTL, "pacemaker-runs", node.pids["pacemakerd"]])
 
 
-def restart_standby(node, assignment=""):
+def restart_attributes(node, assignment=""):
     """`assignment` is shell code that changes the unit's environment."""
-    node.run(["sh", "-ec", f"{assignment} {SYSTEMCTL} restart diskhb-standby"])
+    node.run(["sh", "-ec", f"{assignment} {SYSTEMCTL} restart diskhb-attributes"])
 
 
-def follow_standby(node):
+def follow_attributes(node):
     """Restarts the unit, which then takes its log for the journal."""
-    restart_standby(node, f"JOURNAL_STREAM=$(stat -c %d:%i {STANDBY_LOG})")
+    restart_attributes(node, f"JOURNAL_STREAM=$(stat -c %d:%i {ATTRIBUTES_LOG})")
 
 
-def standby_pids(lab, node):
-    return [pid for pid, line in lab.processes(node).items() if line.startswith(STANDBY)]
+def attributes_pids(lab, node):
+    return [pid for pid, line in lab.processes(node).items() if line.startswith(ATTRIBUTES)]
 
 
 def supervise(node):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What a node tells of standbys and fencings: in the journal, in the episodes of diskhbd, and in the metrics."""
+"""What a node tells of fencings: in the journal, in the episodes of diskhbd, and in the metrics."""
 import json
 import os
 import pathlib
@@ -28,12 +28,12 @@ class ActionWatch:
     def _receive(self):
         while data := self._journal.recv(65536):
             fields = dict(line.split("=", 1) for line in data.decode(errors="replace").splitlines() if "=" in line)
-            if fields.get("SYSLOG_IDENTIFIER") == "diskhb-standby":
+            if fields.get("SYSLOG_IDENTIFIER") == "diskhb-attributes":
                 self.messages.append({key: fields.get(key) for key in ("MESSAGE_ID", "PRIORITY", "MESSAGE")})
                 print(f"    {self.node.name}: <{fields['PRIORITY']}> {fields['MESSAGE']}", flush=True)
 
     def follow_unit(self):
-        systemd.follow_standby(self.node)
+        systemd.follow_attributes(self.node)
 
     def texts(self, event):
         """With None, those without an id."""

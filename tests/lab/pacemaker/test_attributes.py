@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""diskhb-standby writes the node attributes, and never interrupts Pacemaker for them. A resource whose start lasts
+"""diskhb-attributes writes the node attributes, and never interrupts Pacemaker for them. A resource whose start lasts
 until the test ends it keeps Pacemaker busy."""
 import os
 import re
@@ -36,7 +36,7 @@ class Journal:
         self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.socket.bind(node.holder.path("/run/systemd/journal/socket"))
         threading.Thread(target=self._receive, daemon=True).start()
-        systemd.follow_standby(node)
+        systemd.follow_attributes(node)
 
     def _receive(self):
         while True:
@@ -132,13 +132,13 @@ class Story:
         self.first.run(["mkdir", "/run/tools"])
         for tool in tools:
             self.first.run(["sh", "-ec", 'printf %s "$0" >"$1"; chmod 755 "$1"', HANGS, f"/run/tools/{tool}"])
-        systemd.restart_standby(self.first, "PATH=/run/tools:$PATH")
+        systemd.restart_attributes(self.first, "PATH=/run/tools:$PATH")
         self.lab.cut("all")
         time.sleep(DAMPEN_S + 4)
         self.lab.heal("all")
         wait_until(lambda: all(os.path.exists(self.first.holder.path(f"/run/hangs.{tool}")) for tool in tools), PATIENCE_S, "both tools to hang", 0.3)
-        supervisor = self.first.log_text("/run/diskhb-standby.pid").strip()
-        unit = self.first.run(["pgrep", "--session", supervisor, "--exact", "diskhb-standby"]).stdout.split()[0]
+        supervisor = self.first.log_text("/run/diskhb-attributes.pid").strip()
+        unit = self.first.run(["pgrep", "--session", supervisor, "--exact", "diskhb-attributes"]).stdout.split()[0]
         # The loop sleeps for 0.4 s at most, and a wait for a tool would be one sleep.
         switches = []
         for _ in range(6):
@@ -146,7 +146,7 @@ class Story:
                 switches.append(int(re.search(r"^voluntary_ctxt_switches:\s+(\d+)", status.read(), re.MULTILINE)[1]))
             time.sleep(1.5)
         self.report.check(len(set(switches)) == len(switches), f"the unit has waited for a tool: {switches}")
-        systemd.restart_standby(self.first)
+        systemd.restart_attributes(self.first)
 
     def end(self):
         self.report.step("the clone is stopped")

@@ -100,7 +100,7 @@ def body(lab, report):
     pacemaker.start()
     shells.prepare(lab)
     for node in lab.nodes:
-        systemd.install_standby(node)
+        systemd.install_attributes(node)
     pacemaker.configure('primitive fence stonith:fence_lab params pcmk_host_list="n1 n2"')
     new = Volume(lab, "nbd", lab.volume.size_bytes, "new")
     new.create()

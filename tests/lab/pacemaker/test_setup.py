@@ -153,7 +153,7 @@ def body(lab, report):
     pacemaker.start()
     shells.prepare(lab)
     for node in lab.nodes:
-        systemd.install_standby(node)
+        systemd.install_attributes(node)
     pacemaker.configure("property stonith-enabled=true stonith-timeout=10s",
                         "primitive fence stonith:fence_lab params pcmk_host_check=static-list"
                         f' pcmk_host_list="{" ".join(node.name for node in lab.nodes)}"')

@@ -44,11 +44,6 @@ class action_story : public testing::Test {
     fencing_event failed(const char* client, const char* why = "Timer expired") const {
         return {"n1", "reboot", "failed", "", "n2", client, why, now_ms / 1000};
     }
-    events begin_standby() {
-        facts.in_our_standby = {1};
-        facts.work[1] = {{"db", "vip"}, now_ms + 10'000};
-        return step();
-    }
     void restart() {
         action_memory memory;
         control::read_json(control::as_json(machine.memory()), memory);
@@ -58,77 +53,41 @@ class action_story : public testing::Test {
     const episode& last() const { return all().at(all().size() - 1); }
 
     std::int64_t now_ms = 1'800'000'000'400;
-    pacemaker_facts facts{2, {{1, "n1"}, {2, "n2"}, {3, "n3"}}, {1, 2, 3}, {}, {}, 10'000};
+    pacemaker_facts facts{2, {{1, "n1"}, {2, "n2"}, {3, "n3"}}, {1, 2, 3}};
     action_episodes machine{{}, now_ms};
     std::string text;
 };
 
-TEST_F(action_story, follows_a_standby_to_its_end) {
+TEST_F(action_story, tells_the_fencing_that_a_node_of_the_release_has_asked_for) {
     EXPECT_TRUE(machine.is_at_rest(now_ms));
-    EXPECT_EQ(begin_standby(), events{standby_begins});
-    EXPECT_EQ(text,
-              "n1 is cut off from the network: it goes into standby, and is fenced unless it stops "
-              "db, vip within stop_deadline_s (10 s)");
-    const episode first = last();
-    EXPECT_EQ(first.deadline_at_ms, now_ms + 10'000);
-    EXPECT_FALSE(machine.is_at_rest(now_ms));
-    facts.work[1].deadline_at_ms = now_ms + 10'003;
-    EXPECT_EQ(step(), events{});
-    EXPECT_EQ(last(), first);
-    facts.work[1] = {};
-    step();
-    EXPECT_TRUE(last().detail.empty() && !last().deadline_at_ms && last().is_in_force());
-    now_ms += 40'000;
-    facts.in_our_standby = {};
-    EXPECT_EQ(step(), events{standby_ends});
-    EXPECT_EQ(last().end, episode_end::over);
-    EXPECT_EQ(last().longest_ms, 40'000);
-    EXPECT_EQ(begin_standby(), events{standby_begins});
-    EXPECT_EQ(all().size(), 1U);
-    EXPECT_EQ(last().times, 2U);
-}
-
-TEST_F(action_story, waits_only_briefly_for_the_resources) {
-    facts.in_our_standby = {1, 3};
-    EXPECT_EQ(step(), events{});
-    facts.in_our_standby = {1};
-    EXPECT_EQ(step(), (events{standby_begins, standby_ends}));
-    now_ms += action_episodes::work_wait_ms;
-    EXPECT_EQ(step(), events{standby_begins});
-}
-
-TEST_F(action_story, tells_our_fencing_with_the_resources_and_the_limit) {
-    begin_standby();
-    now_ms += 10'000;
     EXPECT_EQ(read({pending(controller, "duplicate"), pending(our_client)}),
               events{fencing_requested});
+    EXPECT_FALSE(machine.is_at_rest(now_ms));
     now_ms += 2000;
-    facts.work[1] = {};
     EXPECT_EQ(read({done(controller), done(our_client)}), events{node_fenced});
-    EXPECT_EQ(text,
-              "n1 was fenced by n3 at the request of diskhb, since db, vip did not stop within "
-              "stop_deadline_s (10 s)");
-    facts.in_our_standby = {};
-    EXPECT_EQ(step(), events{standby_ends});
-    ASSERT_EQ(all().size(), 2U);
-    EXPECT_EQ(all()[0].end, episode_end::superseded);
+    EXPECT_EQ(text, "n1 was fenced by n3 at the request of diskhb on n2");
+    ASSERT_EQ(all().size(), 1U);
     EXPECT_EQ(last().reason, episode_reason::deadline);
     EXPECT_EQ(last().others, std::vector<std::uint32_t>{3});
     EXPECT_EQ(last().ended_ms, last().began_ms + 2000);
     EXPECT_EQ(last().end, episode_end::over);
-    EXPECT_EQ(last().limit_ms, 10'000);
 }
 
-TEST_F(action_story, keeps_a_slow_fencing_in_force_after_the_node_is_empty) {
-    begin_standby();
-    read({pending(our_client)});
-    facts.work[1] = {};
-    facts.in_our_standby = {};
+TEST_F(action_story, keeps_a_slow_fencing_in_force) {
+    read({pending(controller)});
     now_ms += 90'000;
-    EXPECT_EQ(step(), events{standby_ends});
+    EXPECT_EQ(step(), events{});
     EXPECT_TRUE(last().is_in_force());
-    EXPECT_EQ(read({done(our_client)}), events{node_fenced});
-    EXPECT_EQ(last().detail, "db, vip");
+    EXPECT_EQ(read({done(controller)}), events{node_fenced});
+}
+
+TEST_F(action_story, takes_over_only_the_fencings_of_the_release) {
+    read({done(controller)});
+    auto memory = machine.memory();
+    memory.episodes.push_back({.id = "standby-1", .kind = control::episode_kind::standby});
+    machine = action_episodes(memory, now_ms);
+    ASSERT_EQ(all().size(), 1U);
+    EXPECT_EQ(last().kind, control::episode_kind::fencing);
 }
 
 TEST_F(action_story, tells_a_quick_fencing_of_another_client_once) {
@@ -149,11 +108,6 @@ TEST_F(action_story, does_not_guess_who_has_asked_without_the_tag) {
     EXPECT_TRUE(is_ours(done("stonith_admin.diskhb.5")));
     read({done("stonith_admin.diskhbx.5")});
     EXPECT_EQ(last().reason, episode_reason::not_ours);
-    now_ms += 60'000;
-    begin_standby();
-    now_ms += 10'000;
-    read({pending("stonith_admin.5")});
-    EXPECT_EQ(last().reason, episode_reason::unknown);
 }
 
 TEST_F(action_story, joins_the_failures_but_not_the_success) {
@@ -174,7 +128,6 @@ TEST_F(action_story, joins_the_failures_but_not_the_success) {
 }
 
 TEST_F(action_story, goes_on_after_a_restart) {
-    begin_standby();
     read({pending(our_client)});
     const auto before = all();
     now_ms += 100'000;
@@ -242,20 +195,16 @@ TEST_F(action_story, gives_up_the_request_of_a_node_that_has_left) {
 }
 
 TEST_F(action_story, stays_small) {
-    facts.in_our_standby = {1};
-    facts.work[1].resources.assign(500, "long\x1b-name");
     for (int count = 0; count < 100; ++count, now_ms += 10'000) {
         read({done(controller)});
     }
-    EXPECT_EQ(all().size(), action_episodes::ended_max + 1);
-    facts.in_our_standby = {3};
-    facts.work[3] = facts.work[1];
-    step();
+    EXPECT_EQ(all().size(), action_episodes::ended_max);
+    read({failed(controller, ("long\x1b-" + std::string(500, 'x')).c_str())});
     EXPECT_LE(last().detail.size(), action_episodes::detail_bytes_max);
-    EXPECT_TRUE(last().detail.starts_with("long?-name, ") && last().detail.ends_with(" more"));
+    EXPECT_TRUE(last().detail.starts_with("long?-x"));
     now_ms += action_episodes::kept_ms + 1;
     step();
-    EXPECT_EQ(all().size(), 1U);
+    EXPECT_TRUE(all().empty());
 }
 
 TEST(fencing_history, is_read_from_both_releases) {

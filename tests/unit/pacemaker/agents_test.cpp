@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// How diskhb-standby reads diskhb's own resources from the CIB.
+// How diskhb-attributes reads diskhb's own resources from the CIB.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 

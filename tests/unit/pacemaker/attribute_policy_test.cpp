@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// When diskhb-standby writes node attributes, and what it lets a monitor return.
+// When diskhb-attributes writes node attributes, and what it lets a monitor return.
 #include "plugin/pacemaker/policy/attribute_policy.hpp"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
 #include <utility>
+
+#include "plugin/pacemaker/policy/pause_watch.hpp"
 
 namespace diskhb::rules::attribute_policy_tests {
 namespace {
@@ -279,6 +281,25 @@ TEST_F(node_attributes, tell_the_end_of_a_fault_to_which_the_last_process_was_wi
     policy = {};
     live(1min);
     EXPECT_THAT(events, ElementsAre("the quorum device is working again"));
+}
+
+TEST(pause_watch, waits_after_a_change_of_the_network) {
+    pause_watch watch;
+    network_outlook outlook;
+    EXPECT_TRUE(watch.step(0, outlook, 100s));
+    outlook.nodes_on_ring = 1;
+    EXPECT_FALSE(watch.step(0, outlook, 110s));
+    EXPECT_TRUE(watch.step(0, outlook, 112s));
+}
+
+TEST(pause_watch, waits_for_the_next_command_but_not_for_ever) {
+    pause_watch watch;
+    EXPECT_FALSE(watch.step(1, {}, 100s));
+    EXPECT_FALSE(watch.step(1, {}, 101s));
+    EXPECT_TRUE(watch.step(1, {}, 102s));
+    for (unsigned second = 0; second <= 60; ++second) {
+        EXPECT_EQ(watch.step(2 + second, {}, 200s + second * 1s), second == 60) << second;
+    }
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Which results diskhb-standby cleans up after an outage, and when: from the CIB to the command.
+// Which results diskhb-attributes cleans up after an outage, and when: from the CIB to the command.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <gmock/gmock.h>
