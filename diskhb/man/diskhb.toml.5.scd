@@ -19,6 +19,8 @@ link = 1
 volume = "/dev/disk/by-id/wwn-0x5000c500a1b2c3d4"
 ```
 
+A key that is missing has the value that *diskhb setup* would write, unless this page says otherwise.
+
 A change needs a restart of the daemon, unless this page says that a reload applies it. An unknown key or a wrong value
 ends the daemon with exit code 3, so run *diskhbd --check* first. *diskhb check* names the keys that are not in force
 yet, and those that wrongly differ between the nodes.
@@ -43,8 +45,10 @@ the same link, volume or interface.
 
 *peers* = true | false
 	Whether the ring also carries TCP, UDP and ICMP between the nodes while their network is down. Only a sealed volume
-	encrypts this traffic. Set the key on one ring only; the others stand in for it. Default: false, but *diskhb setup*
-	writes true.
+	encrypts this traffic. Set the key on one ring only; the others stand in for it.
+
+	*diskhb setup* writes true. If no ring has the key, it is true for the first ring, provided that all rings require a
+	seal; see *[seal]*. Otherwise, and on hosts without Corosync, the default is false.
 
 *peer_addresses* = { _ID_ = ["_ADDRESS_", ...], ... }
 	Up to 8 addresses of each node, in networks that *peers* does not find by itself. List the networks in the same
@@ -53,7 +57,8 @@ the same link, volume or interface.
 *peer_port* = _1024..65534_
 	The UDP port on which the nodes probe each other, and the TCP port of *diskhb drill*. The firewall must accept both,
 	on the network and on the interface *dhb0r*. Set the key on the ring that has *peers*, or else on the first.
-	Default: 5404.
+	Default: 5404. If Corosync uses that port, and the file sets neither *peers* nor *avoid_faulty_network* to true,
+	diskhbd takes the next lower free one.
 
 *mtu* = _1280..65535_
 	The size of the largest packet, in bytes. A higher value speeds up large messages, but adds load to an idle volume.
@@ -81,17 +86,18 @@ the same link, volume or interface.
 
 This table decides what diskhbd does when the network fails. *systemctl reload diskhbd* applies all keys but *relay*.
 
-*services* = "close" | "auto" | "move" | "stay"
-	What happens when the network splits a cluster under Pacemaker or Proxmox VE. _outages.md_ has the rules and their
-	exceptions.
+*services* = "close" | "move" | "stay"
+	What happens when the network splits the cluster. _outages.md_ has the rules and their exceptions.
 
 	With "close", the ring stays open only while diskhbd has evidence that this harms no client. Otherwise the ring
-	closes within 2 s, and the cluster acts as it does without diskhb. *diskhb setup* writes this value. Versions before
-	0.6.0 refuse it. On Proxmox VE, the ring closes only while there are HA guests.
+	closes within 2 s, and the cluster acts as it does without diskhb. On Proxmox VE, the ring closes only while there
+	are HA guests.
 
-	With "stay", or without the key, the ring stays open. Only your own location rules then move a service.
+	"move" is the same, but the relay counts as no evidence. Use it if you have clients that the relay cannot carry.
 
-	For "auto" and "move", see *KEYS FOR THE STANDBY*.
+	With "stay", the ring stays open. Only your own location rules then move a service.
+
+	Default: "close" on a node where Pacemaker or Proxmox VE has ever run beside diskhbd. Elsewhere the ring stays open.
 
 *relay* = true | false
 	Whether a neighbour answers for the addresses of a node whose NIC has failed, and passes its packets through the
@@ -100,11 +106,8 @@ This table decides what diskhbd does when the network fails. *systemctl reload d
 
 *avoid_faulty_network* = true | false
 	Whether Corosync's packets also go over the ring while a network loses or delays them. Both nodes need this key,
-	nft(8), and an open *peer_port*. Default: false, but *diskhb setup* writes true.
-
-*max_on_ring_s* = _10..86400_
-	A node that alone has lost its network leaves the cluster after this time, if the others have quorum without it. It
-	returns with its network. This needs three nodes or a quorum device. Default: no limit.
+	nft(8), and an open *peer_port*. Default: true. Without the key, diskhbd reports nothing if the host does not allow
+	it; with true, as *diskhb setup* writes it, the status names the obstacle.
 
 ## [seal]
 
@@ -112,7 +115,9 @@ The blocks of a _sealed_ volume are encrypted and authenticated; see _operating.
 
 *required* = true | false
 	Whether the daemons refuse a volume that is not sealed. Without this, anyone who can write to the device can replace
-	a sealed volume by an unsealed one. Default: false, but *diskhb setup* writes true for a sealed volume.
+	a sealed volume by an unsealed one. *diskhb setup* writes true for a sealed volume. The default is true for a ring
+	that this node has once seen sealed, from the next start of the daemons on. It does not cover a quorum disk on a
+	volume of its own.
 
 The keys are in the file _key_ beside diskhb.toml, usually _/etc/diskhb/key_. That file has the owner root, the group
 diskhb and the mode 0640. Each line is a key of 64 hexadecimal digits, as *openssl rand -hex 32* prints it. Empty lines
@@ -123,7 +128,7 @@ one secret, so do not append a key to such a file.
 
 *log_level* = "info" | "debug"
 	With "debug", the daemons also log the reasons for their decisions. A reload applies this key, and nodes may differ.
-	Versions before 0.6.0 refuse it. Default: "info".
+	Default: "info".
 
 *realtime* = "auto" | true | false
 	Whether diskhbd runs with real-time priority, so that a busy Corosync cannot starve the ring. With "auto", the
@@ -140,24 +145,6 @@ one secret, so do not append a key to such a file.
 
 *socket* = "_PATH_"
 	The control socket of diskhbd, at most 107 bytes. Default: "/run/diskhb/diskhbd.sock".
-
-# KEYS FOR THE STANDBY
-
-These keys belong to *[paths]*. With *services* = "auto", a node that has lost its network goes into Pacemaker's
-standby, and the ring stays open; see diskhb-standby(8). The node keeps its services if the lost network is known to
-have no clients, or if the relay serves them. With "move", the node goes into standby even then. Proxmox VE has no
-standby, so "auto" works as "close" there.
-
-A standby can spare the node a fencing. But services may return later than without diskhb, by up to *stop_deadline_s* +
-_token_ + _consensus_ + 2 s. If no diskhb-standby acts, the ring closes.
-
-*cut_off_after_s* = _1..3600_
-	How long a node must be without network before it goes into standby. Default: _token_ + _consensus_ of
-	corosync.conf. Without *services*, the key delays only the attribute _diskhb-cut-off_, and its default is 2.
-
-*stop_deadline_s* = _1..86400_
-	How long a node in standby may take to stop its resources, before this node has it fenced. Set it on all nodes.
-	Default: 10.
 
 # KEYS FOR A QUORUM DISK
 
@@ -307,7 +294,7 @@ _relay.md_ has the set-up.
 ## [cluster]
 
 This table replaces corosync.conf; see _without-corosync.md_. It excludes *[corosync]*, *[quorum]*, and all keys of
-*[paths]* but *services*.
+*[paths]* but *services*. That key is "auto" here, unless you set "stay".
 
 *name* = "_NAME_"
 	The cluster name that the volumes were formatted for.
@@ -384,6 +371,14 @@ _timeouts.md_ explains these times, and *diskhb-quorumd --check* prints how they
 *margin_ms* (expert)
 	A reserve for delays of the host and of the volume. Default: 500.
 
+# KEYS OF VERSION 0.6.0
+
+A file may still have these keys under *[paths]*. *diskhb check -v* names them, and *diskhb setup --apply* removes them.
+
+- *services* = "auto" acts as "close" in a cluster with Corosync.
+- *max_on_ring_s* sets no time. It makes *services* act as "close", unless that is "move".
+- *cut_off_after_s* and *stop_deadline_s* have no effect.
+
 # WHAT COROSYNC.CONF MUST HAVE
 
 *diskhb setup* checks or adds the following.
@@ -454,4 +449,4 @@ carriers = [2]
 
 # SEE ALSO
 
-diskhb(8), diskhbd(8), diskhb-standby(8), diskhb-quorumd(8), diskhb-copyd(8), corosync.conf(5)
+diskhb(8), diskhbd(8), diskhb-attributes(8), diskhb-quorumd(8), diskhb-copyd(8), corosync.conf(5)

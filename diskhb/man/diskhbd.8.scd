@@ -152,7 +152,14 @@ _/run/diskhb/diskhbd.network_, _/run/diskhb/diskhbd.subnets_
 	What diskhbd has learnt about the network, for the other programs and for its next start.
 
 _/var/lib/diskhb/decisions/_
-	The latest decisions with their inputs, for *diskhb report*. There are at most 30 files, which you may delete.
+	The latest decisions with their inputs, for *diskhb report*. It keeps ten files of each kind, which you may delete.
+
+_/var/lib/diskhb/manager_
+	Exists once diskhbd has seen Pacemaker or Proxmox VE. A missing *services* then means "close" from the boot on.
+
+_/var/lib/diskhb/sealed-link-N_
+	Exists once the ring on link N has had a sealed volume. The daemons then refuse an unsealed one; see *[seal]* in
+	diskhb.toml(5).
 
 # SEE ALSO
 
