@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A cluster in which some nodes run the diskhbd of version 0.2.0, with avoid_faulty_network, stands
-still no longer than one in which all run it without that key.
+"""A cluster in which some nodes run the diskhbd of the release stands still no longer than one in which all run it.
 
     test_mixed.py ROW [JOBS]     a row of tests/faults with three nodes; it runs tuned
 """
@@ -8,7 +7,7 @@ import sys
 
 import law
 from clusters import Cluster, run_all
-from fault_lab import LAST_RELEASE, reference_build
+from fault_lab import reference_build
 from rows import ROWS
 from scenario import Report
 
@@ -20,8 +19,8 @@ SCATTER_S, SCATTER_SHARE = 2, 0.3
 
 def main():
     row = ROWS[f"{sys.argv[1]}+tuned"]
-    if not reference_build(LAST_RELEASE):
-        print(f"the programs of version 0.2.0 are not in the cache; ring/upgrade_build {LAST_RELEASE} builds them: skipped")
+    if not reference_build():
+        print("the programs of the release are not in the cache; ring/upgrade_build builds them: skipped")
         return 77
     older, *mixed = clusters = [Cluster(row, SECONDS, names) for names in (["n1", "n2", "n3"], *MIXES)]
     try:

@@ -2,15 +2,14 @@
 """Upgrades a running cluster node by node, downgrades it, and upgrades it again.
 
     test_upgrade.py feature     the newer programs understand one more feature (DISKHB_TEST_FEATURE)
-    test_upgrade.py reference   from the programs of the reference commit (upgrade_reference), if
-                                they are in the cache; with DISKHB_SOAK=1 they are built
-    test_upgrade.py release     the same from version 0.2.0, on a sealed volume
+    test_upgrade.py release     from the programs of the release, on a sealed volume, if they are in the
+                                cache of upgrade_build; with DISKHB_SOAK=1 they are built
 
 Meanwhile a CPG stream runs. While the versions are mixed, the network is cut, so that the ring
 carries the stream, and a node leaves the membership and returns. No message may be lost, all nodes
 stay quorate, the device keeps its vote on nodes whose daemons are not being replaced, and a feature
-is only in use while all live nodes understand it. Nodes with the newer programs have peers = true; their
-traffic to a node with the older ones must stay off the ring.
+is only in use while all live nodes understand it. The traffic of `peers` takes the ring between the
+two versions. In `feature`, only the newer nodes have peers = true; their traffic to the others must stay off the ring.
 """
 import json
 import os
@@ -25,12 +24,10 @@ from sandbox import wait_until
 from scenario import SOAK, wait_link
 from stream import Stream
 
+IS_RELEASE = sys.argv[1:] == ["release"]
 FEATURE = "test"
-REFERENCE_RING = ["set_datagrams", "daemon_messages"]
-RELEASE_RING = [*REFERENCE_RING, "notes"]
-RING = [*RELEASE_RING, "merged_packets"]
+RING = ["set_datagrams", "daemon_messages", "notes", "merged_packets"]
 QUORUM = ["succession"]
-RELEASE = "0.2.0"
 HERE = os.path.dirname(os.path.abspath(__file__))
 CUT_S = 3
 # Time until every node has read and acknowledged the first block of a restarted node.
@@ -38,7 +35,7 @@ SETTLED_S = 3
 
 
 def set_peers(node, is_on):
-    node.run(["sed", "-i", "/^peers = /d" + ("; /^link = /a peers = true" if is_on else ""), "/etc/diskhb/diskhb.toml"])
+    node.run(["sed", "-i", f"/^peers = /d; /^link = /a peers = {str(is_on).lower()}", "/etc/diskhb/diskhb.toml"])
 
 
 class Upgrade:
@@ -62,14 +59,14 @@ class Upgrade:
                                     "--json"]).stdout)
 
     def features_in_use(self, node):
-        """Features used by the ring and by the quorum disk; None if the daemon reports none."""
-        ring = self.status(node)["rings"][0].get("features_in_use")
-        return ring, self.status(node, ("quorum",)).get("features_in_use")
+        """Features used by the ring and by the quorum disk."""
+        ring = self.status(node)["rings"][0]["features_in_use"]
+        return ring, self.status(node, ("quorum",))["features_in_use"]
 
     def replace(self, node, build):
         """Restarts both daemons of a node from another build."""
         node.build = build
-        set_peers(node, build == self.newer)
+        set_peers(node, IS_RELEASE or build == self.newer)
         began_ns = time.monotonic_ns()
         node.end_process("diskhbd")
         node.start_diskhbd()
@@ -99,7 +96,7 @@ class Upgrade:
         for node in newer:
             wait_until(lambda at=node: self.features_in_use(at) == wanted, 20,
                        f"{node.name} to use the features {wanted}", 0.2)
-            ran_last = [each.id for each in self.lab.nodes] * bool(wanted[1])
+            ran_last = [each.id for each in self.lab.nodes]
             wait_until(lambda at=node: self.status(at, ("quorum",))["succession"]["ran_last"] == ran_last, 20,
                        f"{node.name} to have the record {ran_last}", 0.2)
         if not is_whole:
@@ -135,8 +132,11 @@ class Upgrade:
         self.lab.cut("all")
         wait_link(self.lab, 0, False, 10)
         stream.run_for(CUT_S)
-        after = self.switches_to_older()
-        self.report.check(after == before, f"the ring was used for an older node: {before}, then {after}")
+        if IS_RELEASE:
+            peers.wait_way(self.lab, "ring")
+        else:
+            after = self.switches_to_older()
+            self.report.check(after == before, f"the ring was used for a node without peers: {before}, then {after}")
         self.lab.heal()
         wait_link(self.lab, 0, True, 60)
 
@@ -171,7 +171,7 @@ def scenario(older, newer, features):
     """Returns the scenario for these two builds."""
     def body(case):
         upgrade = Upgrade(case, older, newer, features)
-        case.lab.has_earlier_daemons = which != "feature"
+        case.lab.has_earlier_daemons = IS_RELEASE
         for node in upgrade.lab.nodes:
             node.build = older
             if older:
@@ -188,23 +188,22 @@ def scenario(older, newer, features):
     return body
 
 
-def reference():
-    """Folder of the reference commit's programs; None if they are neither cached nor built."""
-    argv = [os.path.join(HERE, "upgrade_build"), *([] if SOAK else ["--if-cached"]), *[RELEASE] * (which == "release")]
+def release():
+    """Folder of the release's programs; None if they are neither cached nor built."""
+    argv = [os.path.join(HERE, "upgrade_build"), *([] if SOAK else ["--if-cached"])]
     done = subprocess.run(argv, capture_output=True, text=True, check=False)
     return done.stdout.strip() if done.returncode == 0 else None
 
 
-which = sys.argv[1] if len(sys.argv) > 1 else "feature"
-if which == "feature":
+if not IS_RELEASE:
     parts = "", os.path.join(build_dir(), "test_feature"), ((RING, QUORUM),
                                                             ([*RING, FEATURE], [*QUORUM, FEATURE]))
 else:
-    parts = reference(), build_dir(), ((RELEASE_RING if which == "release" else REFERENCE_RING, []), (RING, QUORUM))
+    parts = release(), build_dir(), ((RING, QUORUM), (RING, QUORUM))
     if parts[0] is None:
-        print("the programs of the reference commit are not in the cache: skipped")
+        print("the programs of the release are not in the cache: skipped")
         sys.exit(77)
-run_quorum(f"upgrade_{which}", scenario(*parts), nodes=3, ring=True, volume="tmpfs", sealed=which == "release",
+run_quorum(f"upgrade_{'release' if IS_RELEASE else 'feature'}", scenario(*parts), nodes=3, ring=True, volume="tmpfs", sealed=IS_RELEASE,
            # Uses the default timings: when a holder stops, another node must get the grant within
            # `drop`. The lab's short timings leave too little time for that.
            quorum={"mode": "last-man-standing", "kind": "ring", "timings": {}})
