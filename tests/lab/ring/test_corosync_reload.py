@@ -35,7 +35,7 @@ def corosync_reload(lab, report):
     loaded = toml.read_text(encoding="utf-8")
 
     report.step("diskhb.toml is edited and not reloaded; n3 is removed; the token timeout is raised")
-    toml.write_text(loaded + "cut_off_after_s = 1\n", encoding="utf-8")
+    toml.write_text(loaded.replace(AVOID, "avoid_faulty_network = false\n"), encoding="utf-8")
     last.end_process("corosync")
     last.end_process("diskhbd")
     write_token(3000)
@@ -47,6 +47,7 @@ def corosync_reload(lab, report):
     lab.cut(first.name)
     time.sleep(12)
     report.check(not is_cut_off(first), "n1 has not waited for the raised token timeout")
+    report.check(first.daemon_status()["paths"]["avoid_faulty_network"], "n1 has loaded diskhb.toml unasked")
 
     report.step("corosync.conf is edited and not loaded; diskhbd is reloaded")
     toml.write_text(loaded, encoding="utf-8")
