@@ -38,7 +38,7 @@ std::uint64_t random_number() {
     return (std::uint64_t{source()} << 32) | source();
 }
 
-// A diskhbd of version 0.2.0 has the key, but gets no receipts; nor does one from such a node.
+// The key alone makes no copies: they go only to a node that sends receipts.
 bool makes_copies(const std::optional<control::ring_daemon_status>& daemon) {
     return daemon && daemon->paths && daemon->paths->avoid_faulty_network &&
            std::ranges::count(daemon->paths->nodes, 0U,

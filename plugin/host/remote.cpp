@@ -14,7 +14,7 @@ constexpr std::string_view greeting = "diskhb-runs-here\n";
 
 std::string in_quotes(const std::string& word) { return daemon::command_line({word}); }
 
-// The shell tests this, and not diskhb, so that it also guards a node of an older version.
+// The shell tests this, and not diskhb, so that it also guards a host that lacks diskhb.
 void set_identity(remote_node& remote, const corosync::conf_node& node,
                   const corosync::corosync_conf& conf) {
     remote.node_id = node.node_id;

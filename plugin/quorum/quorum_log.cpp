@@ -168,12 +168,6 @@ std::vector<std::string> agreement_warnings(const lease& state) {
     std::vector<std::string> lines;
     const volume_agreement& agreement = state.volumes();
     for (slot_index slot = 0; slot < format::slots_max; ++slot) {
-        if (agreement.unstated().test(slot)) {
-            lines.push_back(fmt::format(
-                "node {} does not report its quorum volumes: it runs an earlier version of "
-                "diskhb-quorumd, so its volumes cannot be compared with those of this node",
-                state.slots().node_of(slot)));
-        }
         if (agreement.without_device().test(slot)) {
             lines.push_back(
                 fmt::format("node {} has no active quorum device", state.slots().node_of(slot)));

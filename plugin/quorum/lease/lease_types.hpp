@@ -128,7 +128,7 @@ struct withdrawal_took_effect {
 struct devices_were_counted {
     membership_id ring;
     slot_set with_device;
-    std::map<std::uint32_t, volume_word> words{};  // by node id; earlier versions send none
+    std::map<std::uint32_t, volume_word> words{};  // by node id, as far as they have arrived
 };
 // Corosync has reported whether `ring` is quorate by the votes of its nodes alone.
 struct votes_were_counted {

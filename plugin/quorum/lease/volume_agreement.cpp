@@ -458,7 +458,6 @@ void volume_agreement::hear(node_view& node, slot_index slot, bool has_device) c
 }
 
 void volume_agreement::meet(const situation& now) {
-    unstated_ = {};
     without_device_ = {};
     const bool is_counted = devices_.ring == now.ring && now.ring.known();
     for (slot_index slot = 0; slot < options_.slots; ++slot) {
@@ -472,10 +471,6 @@ void volume_agreement::meet(const situation& now) {
             block == nullptr ? volume_relation::unstated : relation_of(statement_, block->volumes);
         const bool is_running = block != nullptr && block->state != quorum_state::stopped;
         const bool goes_on = is_running && seen.newest_base_ns() != 0;
-        if (goes_on && !is_stated(block->volumes) &&
-            now.now_ns < seen.sighted_ns() + options_.take_ns) {
-            unstated_.set(slot);
-        }
         node.has_met_us = node.has_met_us || (goes_on && node.relation != volume_relation::other &&
                                               node.relation != volume_relation::changed);
         const bool has_device = is_counted && devices_.with_device.test(slot);

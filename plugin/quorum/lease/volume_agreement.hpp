@@ -140,9 +140,7 @@ class volume_agreement {
     volume_word word() const noexcept;
     // What the next incarnation must be given as options::mismatch.
     const volume_mismatch& mismatch() const noexcept { return mismatch_; }
-    // For warnings: live nodes that do not report their volumes, and members of our membership
-    // without a device.
-    const slot_set& unstated() const noexcept { return unstated_; }
+    // For warnings: the members of our membership without a device.
     const slot_set& without_device() const noexcept { return without_device_; }
     // The highest-generation volume set that the node in `slot` has reported.
     const format::volume_set& highest(slot_index slot) const noexcept {
@@ -216,7 +214,6 @@ class volume_agreement {
     bool must_end_ = false;
     volume_objection why_;
     std::uint64_t held_since_ns_ = 0;  // time of the last change to why_
-    slot_set unstated_;
     slot_set without_device_;
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The volume_word of each daemon in the process group of diskhb-quorumd (doc/design/quorum.md, "The
 // same volumes on every node"). A word counts while its sender is in the group, and is sent again
-// when the group changes. Earlier versions ignore these messages. No I/O; not thread-safe.
+// when the group changes. No I/O; not thread-safe.
 #pragma once
 
 #include <array>

@@ -271,7 +271,6 @@ TEST_F(agreement, never_refuses_a_node_that_advertises_no_volumes) {
     read_twice(1, {});
     begin(nodes({0, 1}));
     EXPECT_TRUE(ours_->may_vote());
-    EXPECT_EQ(ours_->unstated(), nodes({1}));
 }
 
 TEST_F(agreement, stops_when_the_cluster_has_changed_its_volumes_even_if_no_node_is_alive) {
@@ -400,7 +399,7 @@ TEST_F(agreement, keeps_its_vote_when_a_member_joins_that_tells_of_our_set_but_c
     EXPECT_TRUE(ours_->may_vote());
 }
 
-// Earlier versions tell nothing through Corosync.
+// The member's word has not arrived through Corosync.
 TEST_F(agreement, keeps_its_vote_beside_a_silent_member_whose_last_block_states_our_set) {
     start_with({b});
     write(1, statement({b}));
