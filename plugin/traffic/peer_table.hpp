@@ -23,8 +23,7 @@ namespace diskhb::ringd {
 // their own way to the ring's addresses (SCTP).
 std::array<std::uint8_t, 3> peer_protocols(net::ip_family family) noexcept;
 
-// The floating addresses that a node has beside an address of a peer_path, by that address. A node
-// of an older version has no entry, not even an empty one.
+// The floating addresses that a node has beside an address of a peer_path, by that address.
 using floating_map = std::map<net::ip_address, std::vector<net::ip_address>>;
 const std::vector<net::ip_address>& floating_of(const floating_map& all,
                                                 const net::ip_address& address);

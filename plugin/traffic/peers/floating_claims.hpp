@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The floating addresses that other nodes say they have. A node appends its list to each probe and
 // reply that it sends over the ring: the number of addresses (1), then the addresses (4 or 16 each,
-// in the probe's family). Older versions append nothing, and ignore the list. No I/O; not
-// thread-safe.
+// in the probe's family). No I/O; not thread-safe.
 #pragma once
 
 #include <chrono>

@@ -104,16 +104,12 @@ kernel_wish peer_routes::wish_for(need wanted) {
         }
     }
     if (!wanted.on_ring.empty()) {
-        // A node of an older version rejects floating addresses, which the network may still pass.
-        const bool may_float = std::ranges::all_of(
-            wanted.on_ring, [&](const auto& path) { return floating_.contains(path.address); });
         // The addresses of a found subnet talk only to each other.
         std::erase_if(wanted.all, [&](const peer_path& path) {
             return path.origin == path_origin::found &&
                    std::ranges::count(wanted.on_ring, path) == 0;
         });
-        wish.rules =
-            rules_for(wanted.all, wanted.network_ports, may_float ? floating_ : floating_map());
+        wish.rules = rules_for(wanted.all, wanted.network_ports, floating_);
     }
     return wish;
 }

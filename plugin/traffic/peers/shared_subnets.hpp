@@ -35,7 +35,7 @@ struct shared_subnet {
 
 class shared_subnets {
   public:
-    // A node repeats its list. One that beats without it runs an older diskhbd, or no `peers`.
+    // A node repeats its list. One that beats without it has no `peers`.
     static constexpr unsigned list_interval = 100;
     static constexpr unsigned list_lifetime = 350;
     // A node that has restarted in a fault may have forgotten a subnet that is still needed.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The daemon message in which a node names its own address in each of its subnets. Versions up to
-// 0.5.0 ignore it, since it is no peer_probe. Pure functions.
+// The daemon message in which a node names its own address in each of its subnets. Pure
+// functions.
 //
 // "dhs1" (4), flags (1), the number of entries (1). Each entry: the IP version (1), the length of
 // the prefix (1), the MAC address or zeros (6), the address (16). Further bytes are ignored.

@@ -135,8 +135,8 @@ void subnet_watch::follow_probes(const snapshot& seen) {
     }
 }
 
-// An older diskhbd names no address, and reports a network only if it has clients or the relay. So
-// any neighbour in a subnet may be that node.
+// A node without `peers` names no address, and reports a network only if it has clients. So any
+// neighbour in a subnet may be that node.
 void subnet_watch::guess_subnets(const snapshot& seen) {
     const bool has_mute_node = std::ranges::any_of(
         beating_, [&](std::uint32_t node_id) { return shared_.list_of(node_id) == nullptr; });
@@ -305,10 +305,9 @@ void subnet_watch::add_uncovered_of(std::uint32_t node_id, bool only_lost,
             return pair.second.node_id == node_id && pair.second.source == each.entry.address;
         });
         if (guessed != guessed_.end() && !is_paired && (!only_lost || guessed->second)) {
-            texts.push_back(fmt::format(
-                "{} to node {}: that node names no subnets; upgrade diskhb there, and set peers = "
-                "true",
-                net::to_string(each.entry.subnet()), node_id));
+            texts.push_back(
+                fmt::format("{} to node {}: that node names no subnets; set peers = true there",
+                            net::to_string(each.entry.subnet()), node_id));
         }
     }
 }

@@ -34,7 +34,7 @@ struct relay_message {
     net::mac_address mac{};  // of the sender's port
     // Those that the neighbour shall claim; in an offer, those that it does.
     std::vector<net::ip_address> addresses{};
-    // Version 0.4.0 tells none of these. The first is for a request, and the others for an offer.
+    // The first is for a request to the chosen neighbour, and the others are for an offer.
     std::optional<bool> is_proven{};
     bool has_node_as_client = false;
     std::uint16_t mtu_bytes = 0;

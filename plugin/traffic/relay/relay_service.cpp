@@ -264,8 +264,7 @@ void relay_service::on_offer(std::uint32_t from, const network_facts& port,
     state.recorder.take_offer(from, offer.offer, relay_now());
     if (state.policy.neighbour() == from) {
         state.confirmed = offer.addresses;
-        if (offer.mtu_bytes != 0 &&
-            offer.mtu_bytes < std::min(port.link.mtu_bytes, net::mtu_bytes_max)) {
+        if (offer.mtu_bytes < std::min(port.link.mtu_bytes, net::mtu_bytes_max)) {
             state.at_best = relay_state::smaller_mtu;
         } else {
             state.at_best =

@@ -3,7 +3,6 @@
 
     test_judgement.py frozen    a frozen diskhbd keeps no traffic off a network that works
     test_judgement.py faulty    with avoid_faulty_network: two drills in a row, then a size limit, then light loss
-    test_judgement.py mixed     n2 runs the reference commit, if that is in the cache
 """
 import functools
 import os
@@ -19,7 +18,7 @@ from stream import Stream
 from tcp_stream import TcpStreams
 
 sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../paths"))
-from fault_lab import FaultLab, causes, path_changes, reference_build  # noqa: E402
+from fault_lab import FaultLab, causes, path_changes  # noqa: E402
 
 COUNTER = ("add table inet site; add chain inet site out { type filter hook postrouting priority 0; }; "
            "add rule inet site out meta l4proto tcp meta mark != 0 counter")
@@ -108,25 +107,5 @@ def faulty(lab, report):
     stop(report, streams)
 
 
-def mixed(lab, report):
-    one, two = lab.nodes
-    peers.add_ipv6(lab)
-    one.run("ip address add 10.77.0.99/24 dev eth0".split())
-    streams = TcpStreams(lab, peers.addresses_of)
-    lab.cut("all")
-    peers.wait_way(lab, "ring")
-    peers.wait_flowing(streams)
-    way = one.run(f"ip route get {peers.addresses_of(two)[0]} from 10.77.0.99 ipproto tcp dport 22".split()).stdout
-    report.check("dev eth0" in way, f"n1 sends into the ring what n2 rejects: {way}")
-    lab.heal()
-    peers.wait_way(lab, "network")
-    peers.wait_flowing(streams)
-    stop(report, streams)
-
-
-if sys.argv[1] == "mixed" and not reference_build():
-    print("the reference commit is not in the cache: skipped")
-    sys.exit(77)
-WHAT, KIND = {"frozen": (frozen_daemon, functools.partial(FaultLab, path_keys="")), "faulty": (faulty, FaultLab),
-              "mixed": (mixed, functools.partial(FaultLab, older=["n2"]))}[sys.argv[1]]
+WHAT, KIND = {"frozen": (frozen_daemon, functools.partial(FaultLab, path_keys="")), "faulty": (faulty, FaultLab)}[sys.argv[1]]
 run(f"peers_{sys.argv[1]}", WHAT, kind=KIND, nodes=2, ring_options=peers.peers_toml(2))

@@ -153,7 +153,7 @@ def restart(node):
 
 def left_out(lab, report):
     one, two = lab.nodes
-    report.step("n2 names no subnets, as an older diskhbd")
+    report.step("n2 has no peers, so it names no subnets")
     two.run(["sed", "-i", "s/^peers = true/peers = false/", "/etc/diskhb/diskhb.toml"])
     restart(two)
     lab.add_second_network()
