@@ -31,13 +31,14 @@ target_link_libraries(diskhb_status PRIVATE PkgConfig::isal)
 target_compile_definitions(diskhb_status PRIVATE DISKHB_LIBEXEC_DIR="${DISKHB_LIBEXEC_DIR}")
 
 # The daemons.
-add_folder(diskhb_traffic diskhb_paths diskhb_volume)
+add_folder(diskhb_traffic diskhb_paths diskhb_traffic_policy diskhb_volume)
 add_folder(diskhb_paths diskhb_firewall diskhb_paths_policy diskhb_ring)
 add_folder(diskhb_quorum diskhb_daemon diskhb_quorum_keys diskhb_quorum_lease diskhb_volume)
 add_folder(diskhbd_parts diskhb_sites diskhb_traffic)
 add_folder(diskhb_sensor diskhb_config)
 add_folder(diskhb_sites diskhb_daemon diskhb_host)
 add_folder(diskhb_ring diskhb_daemon diskhb_host)
+add_folder(diskhb_traffic_policy diskhb_paths_policy)
 add_folder(diskhb_paths_policy diskhb_sensor)
 add_folder(diskhb_quorum_keys diskhb_config diskhb_quorum_terms)
 add_folder(diskhb_quorum_lease diskhb_quorum_terms)
@@ -61,7 +62,7 @@ foreach(folder cli config control corosync daemon diskhbd drill firewall history
 endforeach()
 
 set(pure diskhb_net diskhb_notes diskhb_paths_policy diskhb_quorum_lease diskhb_quorum_terms)
-set(daemons diskhb_paths diskhb_quorum diskhb_ring diskhb_sensor diskhb_traffic)
+set(daemons diskhb_paths diskhb_quorum diskhb_ring diskhb_sensor diskhb_traffic diskhb_traffic_policy)
 set(shared_and_mains diskhb_config diskhb_corosync diskhb_daemon diskhb_firewall diskhb_host
     diskhb_quorum_keys diskhb_sites diskhb_volume diskhbd_parts diskhbd diskhb-quorumd diskhb-copyd)
 set(command diskhb_cli diskhb_command diskhb_drill diskhb_history diskhb_pacemaker diskhb_setup

@@ -4,12 +4,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <sstream>
 #include <utility>
-
-#include "base/content_of.hpp"
-#include "plugin/host/file.hpp"
 
 namespace diskhb::ringd {
 
@@ -19,19 +15,11 @@ constexpr unsigned steps_per_survey = 600;
 constexpr unsigned steps_per_survey_in_doubt = 100;
 constexpr unsigned steps_between_surveys = 5;
 
-std::string subnets_file(const daemon_config& config) {
-    return std::filesystem::path(config.control_socket).replace_filename("diskhbd.subnets");
-}
-
 }  // namespace
 
-subnet_watch::subnet_watch(const daemon_config& config, std::string ring_interface,
-                           send_function send)
-    : config_(config),
-      ring_interface_(std::move(ring_interface)),
-      send_(std::move(send)),
-      filters_age_(steps_between_surveys) {
-    read_file();
+subnet_watch::subnet_watch(const daemon_config& config, const std::string& record)
+    : config_(config), filters_age_(steps_between_surveys) {
+    remember(record);
     look_at_host();
     shared_.tell_all();
 }
@@ -39,12 +27,6 @@ subnet_watch::subnet_watch(const daemon_config& config, std::string ring_interfa
 void subnet_watch::take_config() {
     scope_due_in_ = 0;
     look_at_host();
-}
-
-void subnet_watch::take_message(std::uint32_t from, std::span<const std::byte> bytes) {
-    if (auto list = parse_subnet_list(bytes)) {
-        shared_.take_list(from, std::move(*list));
-    }
 }
 
 void subnet_watch::take_ring_probe(std::uint32_t from, const peer_probe& probe) {
@@ -55,8 +37,9 @@ void subnet_watch::take_ring_probe(std::uint32_t from, const peer_probe& probe) 
     }
 }
 
-bool subnet_watch::step(const snapshot& seen, const std::set<std::uint32_t>& beating,
-                        const std::set<std::uint32_t>& doubted) {
+subnet_actions subnet_watch::step(const snapshot& seen, const subnet_input& input,
+                                  const std::set<std::uint32_t>& beating,
+                                  const std::set<std::uint32_t>& doubted) {
     has_new_doubt_ |= doubted_.empty() && !doubted.empty();
     beating_ = beating;
     doubted_ = doubted;
@@ -64,30 +47,31 @@ bool subnet_watch::step(const snapshot& seen, const std::set<std::uint32_t>& bea
         host_ = seen.own->tables;
         look_at_host();
     }
+    subnet_actions todo;
     if (!host_) {
-        return false;
+        return todo;
     }
     const bool had_unknown_tunnel = scope_ && !scope_->unknown_tunnel.empty();
     const bool had_scope = scope_.has_value();
-    follow_scope();
+    follow_scope(input, todo);
     if (!scope_) {
-        return follow_filters();
+        follow_filters(input, todo);
+        return todo;
     }
     if (own_.step(doubted.empty())) {
         look_at_host();
     }
     follow_probes(seen);
     guess_subnets(seen);
-    const auto todo = shared_.step(beating, doubted.empty());
-    for (const std::uint32_t node_id : todo.tell) {
-        subnet_list list = told_;
-        list.asks = shared_.list_of(node_id) == nullptr;
-        send_(node_id, encode(list));
+    const auto due = shared_.step(beating, doubted.empty());
+    for (const std::uint32_t node_id : due.tell) {
+        todo.lists.emplace_back(node_id, told_).second.asks = shared_.list_of(node_id) == nullptr;
     }
-    ask_by_arp(todo.ask_by_arp);
-    write_file();
-    const bool has_other_scope = !had_scope || had_unknown_tunnel == scope_->unknown_tunnel.empty();
-    return follow_filters() || has_other_scope;
+    ask_by_arp(due.ask_by_arp, input, todo);
+    todo.record = new_record();
+    todo.has_new_verdicts = !had_scope || had_unknown_tunnel == scope_->unknown_tunnel.empty();
+    follow_filters(input, todo);
+    return todo;
 }
 
 void subnet_watch::look_at_host() {
@@ -140,6 +124,9 @@ void subnet_watch::follow_probes(const snapshot& seen) {
 void subnet_watch::guess_subnets(const snapshot& seen) {
     const bool has_mute_node = std::ranges::any_of(
         beating_, [&](std::uint32_t node_id) { return shared_.list_of(node_id) == nullptr; });
+    if (!has_mute_node && guessed_.empty()) {
+        return;
+    }
     std::set<std::string> configured;
     for (const peer_path& path : config_.peers.paths) {
         if (path.origin == path_origin::configured && interfaces_.contains(path.source)) {
@@ -165,28 +152,25 @@ void subnet_watch::guess_subnets(const snapshot& seen) {
     }
 }
 
-void subnet_watch::ask_by_arp(const std::vector<net::ip_address>& addresses) {
-    if (std::ranges::all_of(shared_.all(), [](const auto& each) {
-            return each.second.proof == subnet_proof::probe;
-        })) {
-        arp_.reset();
-        return;
-    }
-    net::neighbour_socket& socket = arp_ ? *arp_ : arp_.emplace();
-    for (const auto& [index, who] : socket.answers()) {
+void subnet_watch::ask_by_arp(const std::vector<net::ip_address>& addresses,
+                              const subnet_input& input, subnet_actions& todo) {
+    todo.uses_arp = std::ranges::any_of(
+        shared_.all(), [](const auto& each) { return each.second.proof != subnet_proof::probe; });
+    for (const auto& [index, who] : input.arp_answers) {
         shared_.take_arp(who.address, who.mac);
     }
     for (const net::ip_address& address : addresses) {
         const own_subnet* const own = own_at(shared_.all().at(address).source);
         if (own != nullptr && own->is_present && own->entry.mac != net::mac_address()) {
-            socket.ask(own->interface_index, {own->entry.address, own->entry.mac}, address);
+            todo.questions.push_back(
+                {own->interface_index, {own->entry.address, own->entry.mac}, address});
         }
     }
 }
 
 // A fault takes away the routes that show the scope, so it only grows until all is well.
-void subnet_watch::follow_scope() {
-    if (auto fresh = scope_job_.take()) {
+void subnet_watch::follow_scope(const subnet_input& input, subnet_actions& todo) {
+    if (auto fresh = input.scope) {
         const bool is_well =
             doubted_.empty() && std::ranges::none_of(host_->links, [&](auto& each) {
                 return scope_ && scope_->left_out.contains(each.name) &&
@@ -199,49 +183,39 @@ void subnet_watch::follow_scope() {
         scope_ = std::move(fresh);
         look_at_host();
     }
-    if (scope_job_.is_running() || (scope_due_in_ != 0 && --scope_due_in_ != 0)) {
+    if (input.is_surveying_scope || (scope_due_in_ != 0 && --scope_due_in_ != 0)) {
         return;
     }
     // At a boot, the volume and the tunnel may come later than diskhbd.
     scope_due_in_ = beating_.empty() || !scope_ ? steps_per_survey / 10 : steps_per_survey;
-    std::set<net::ip_address> links;
+    auto& links = todo.survey_scope.emplace();
     for (const peer_path& path : config_.peers.paths) {
         if (path.link) {
             links.insert(path.source);
         }
     }
-    std::vector<std::string> volumes;
-    for (const ring_config& ring : config_.rings) {
-        std::ranges::copy(volume_paths(ring.roles), std::back_inserter(volumes));
-    }
-    scope_job_.start(
-        [volumes, links, host = host_] { return survey_scope(volumes, *host, links); });
 }
 
-bool subnet_watch::follow_filters() {
-    auto fresh = filter_job_.take();
-    if (fresh) {
-        filters_ = std::move(*fresh);
+void subnet_watch::follow_filters(const subnet_input& input, subnet_actions& todo) {
+    if (input.filters) {
+        filters_ = *input.filters;
+        todo.has_new_verdicts = true;
     }
     const bool is_due =
         has_new_doubt_ || surveyed_ != config_.peers.paths ||
         filters_age_ >= (doubted_.empty() ? steps_per_survey : steps_per_survey_in_doubt);
-    if (++filters_age_ < steps_between_surveys || !is_due || filter_job_.is_running()) {
-        return fresh.has_value();
+    if (++filters_age_ < steps_between_surveys || !is_due || input.is_surveying_filters) {
+        return;
     }
     filters_age_ = 0;
     has_new_doubt_ = false;
     surveyed_ = config_.peers.paths;
-    std::vector<surveyed_path> asked;
+    auto& asked = todo.survey_filters.emplace();
     for (const peer_path& path : surveyed_) {
         if (const auto found = interfaces_.find(path.source); found != interfaces_.end()) {
             asked.push_back({path, found->second});
         }
     }
-    filter_job_.start([asked, host = host_, ring = ring_interface_] {
-        return survey_filters(asked, *host, ring);
-    });
-    return fresh.has_value();
 }
 
 const std::vector<peer_path>& subnet_watch::paths() const {
@@ -321,8 +295,8 @@ std::string subnet_watch::text_of(const peer_path& path) const {
 }
 
 // Lines of "own ADDRESS BITS INTERFACE" and of "probe|arp ADDRESS NODE SOURCE".
-void subnet_watch::read_file() {
-    std::istringstream words(content_of(subnets_file(config_)));
+void subnet_watch::remember(const std::string& record) {
+    std::istringstream words(record);
     std::string kind;
     std::string first;
     std::string last;
@@ -341,10 +315,9 @@ void subnet_watch::read_file() {
     }
 }
 
-// If that fails, the next diskhbd learns from the other nodes.
-void subnet_watch::write_file() {
+std::optional<std::string> subnet_watch::new_record() {
     if (std::exchange(written_revision_, shared_.revision()) == shared_.revision()) {
-        return;
+        return std::nullopt;
     }
     std::string text;
     for (const own_subnet& each : own_.all()) {
@@ -358,9 +331,7 @@ void subnet_watch::write_file() {
                             net::to_string(address), pair.node_id, net::to_string(pair.source));
         }
     }
-    if (std::exchange(written_, text) != text) {
-        (void)cli::write_record(subnets_file(config_), text);
-    }
+    return std::exchange(written_, text) == text ? std::nullopt : std::optional(text);
 }
 
 const own_subnet* subnet_watch::own_at(const net::ip_address& address) const {

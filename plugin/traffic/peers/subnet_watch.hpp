@@ -1,36 +1,62 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Finds the further subnets that `peers` covers, and what keeps the ring from carrying one. Gives
-// own_subnets and shared_subnets their input, runs the surveys, and keeps the result in a file for
-// the next diskhbd. Main thread only.
+// own_subnets and shared_subnets their input, and says when the host must be surveyed. A pure state
+// machine, which counts steps of 100 ms; not thread-safe.
 #pragma once
 
 #include "plugin/config/ring_config.hpp"
-#include "plugin/net/neighbour_socket.hpp"
-#include "plugin/sensor/background_job.hpp"
+#include "plugin/net/neighbour_packet.hpp"
 #include "plugin/sensor/snapshot.hpp"
 #include "plugin/traffic/peers/shared_subnets.hpp"
 #include "plugin/traffic/peers/subnet_survey.hpp"
 
 namespace diskhb::ringd {
 
+// What has come of the actions since the last step.
+struct subnet_input {
+    std::optional<subnet_scope> scope{};
+    bool is_surveying_scope = false;
+    std::optional<filter_verdicts> filters{};
+    bool is_surveying_filters = false;
+    std::vector<std::pair<int, net::station>> arp_answers{};  // each with its interface
+};
+
+struct subnet_actions {
+    struct arp_question {
+        int interface_index = 0;
+        net::station asker;
+        net::ip_address whom;
+    };
+
+    std::vector<std::pair<std::uint32_t, subnet_list>> lists{};  // send to these nodes
+    bool uses_arp = false;                                       // there are candidates
+    std::vector<arp_question> questions{};
+    // The arguments for survey_scope() and survey_filters(), if these are due.
+    std::optional<std::set<net::ip_address>> survey_scope{};
+    std::optional<std::vector<surveyed_path>> survey_filters{};
+    std::optional<std::string> record{};  // keep it for the next diskhbd
+    bool has_new_verdicts = false;        // of verdict_on()
+};
+
 class subnet_watch {
   public:
-    using send_function = std::function<void(std::uint32_t to, std::span<const std::byte>)>;
-
-    // The configuration must outlive the watch. Reads the file.
-    subnet_watch(const daemon_config& config, std::string ring_interface, send_function send);
+    // The configuration must outlive the watch. `record`: see subnet_actions.
+    subnet_watch(const daemon_config& config, const std::string& record);
 
     // The nodes or the configured paths may have changed.
     void take_config();
-    // Ignores all but a subnet_list.
-    void take_message(std::uint32_t from, std::span<const std::byte> bytes);
+    void take_list(std::uint32_t from, subnet_list list) {
+        shared_.take_list(from, std::move(list));
+    }
     // A node probes over the ring only where it has reached us, which this node may have forgotten.
     void take_ring_probe(std::uint32_t from, const peer_probe& probe);
-    // Call every 100 ms. `doubted`: the beating nodes to which a configured network is in doubt.
-    // Returns whether a result of verdict_on() has changed.
-    bool step(const snapshot& seen, const std::set<std::uint32_t>& beating,
-              const std::set<std::uint32_t>& doubted);
+    // `doubted`: the beating nodes to which a configured network is in doubt.
+    subnet_actions step(const snapshot& seen, const subnet_input& input,
+                        const std::set<std::uint32_t>& beating,
+                        const std::set<std::uint32_t>& doubted);
 
+    // For the surveys: the last tables that the kernel has given.
+    std::shared_ptr<const net::host_network> host() const noexcept { return host_; }
     // Those that are found, and the candidates.
     const std::vector<peer_path>& paths() const;
     filter_verdict verdict_on(const peer_path& path) const;
@@ -44,34 +70,30 @@ class subnet_watch {
     void look_at_host();
     void follow_probes(const snapshot& seen);
     void guess_subnets(const snapshot& seen);
-    void ask_by_arp(const std::vector<net::ip_address>& addresses);
-    void follow_scope();
-    bool follow_filters();
+    void ask_by_arp(const std::vector<net::ip_address>& addresses, const subnet_input& input,
+                    subnet_actions& todo);
+    void follow_scope(const subnet_input& input, subnet_actions& todo);
+    void follow_filters(const subnet_input& input, subnet_actions& todo);
     void add_uncovered_of(std::uint32_t node_id, bool only_lost,
                           std::vector<std::string>& texts) const;
-    void read_file();
-    void write_file();
+    void remember(const std::string& record);
+    std::optional<std::string> new_record();
     const own_subnet* own_at(const net::ip_address& address) const;
     std::string name_of(std::uint32_t node_id) const;
 
     const daemon_config& config_;
-    const std::string ring_interface_;
-    const send_function send_;
     std::shared_ptr<const net::host_network> host_;
     own_subnets own_;
     shared_subnets shared_;
     subnet_list told_;
-    std::optional<net::neighbour_socket> arp_;  // only while there are candidates
     std::set<std::uint32_t> beating_;
     std::set<std::uint32_t> doubted_;
     // Interfaces that may lead to a node without a list: whether they look lost.
     std::map<std::string, bool> guessed_;
     std::map<net::ip_address, std::string> interfaces_;  // of our addresses, as last seen
 
-    background_job<subnet_scope> scope_job_{"dhb-subnets"};
     std::optional<subnet_scope> scope_;
     unsigned scope_due_in_ = 0;
-    background_job<filter_verdicts> filter_job_{"dhb-filters"};
     filter_verdicts filters_;
     std::vector<peer_path> surveyed_;
     unsigned filters_age_;

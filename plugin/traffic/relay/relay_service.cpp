@@ -6,38 +6,14 @@
 #include "base/thread_name.hpp"
 #include "plugin/daemon/main_loop.hpp"
 #include "plugin/sensor/client_evidence.hpp"
-#include "plugin/traffic/relay/relay_scope.hpp"
 #include "plugin/volume/volume_interfaces.hpp"
 
 namespace diskhb::ringd {
 namespace {
 
 constexpr unsigned relay_messages_most = 256;
-constexpr unsigned steps_per_filter_check = 20;
 constexpr unsigned steps_per_volume_check = 300;
 constexpr unsigned steps_kept_open = 20;
-// The kernel has other business too; on Corosync's networks, it asks for the lost node once a
-// second.
-constexpr int arp_of_all = 7;
-constexpr int arp_per_witness = 3;
-constexpr int arp_on_return = 3;
-
-// Never one that the host has withdrawn: the firewall's rules for the port may have gone with it.
-// Nor a tentative one: the host would take its announcement for a duplicate, and disable it.
-std::vector<net::ip_address> addresses_to_relay(const network_facts& port) {
-    std::vector<net::ip_address> all = port.addresses;
-    std::erase_if(all, [&](const auto& each) {
-        return !each.is_routable_unicast() || port.tentative.contains(each);
-    });
-    std::stable_partition(all.begin(), all.end(),
-                          [&](const auto& each) { return port.fixed.contains(each); });
-    all.resize(std::min(all.size(), relay_message::addresses_most));
-    return all;
-}
-
-bool is_on_link(const net::ip_address& address, const network_facts& port) {
-    return address.is_routable_unicast() && next_hop_to(address, port.routes) == address;
-}
 
 }  // namespace
 
@@ -45,6 +21,7 @@ relay_service::relay_service(boost::asio::io_context& loop, ring_traffic& ring, 
     : the_(others),
       link_{ring},
       cut_(link_, others.inlet),
+      broker_(others.config, std::bind_front(&relay_service::record_step, this)),
       journal_(others.log),
       inbox_(loop, relay_messages_most, std::bind_front(&relay_service::on_message, this)) {
     daemon::name_threads(slow_, 1, "dhb-lent-ports");
@@ -86,47 +63,6 @@ bool relay_service::on_datagram(std::uint32_t from, ring_datagram datagram) {
     return kind.has_value();
 }
 
-// Corosync's, to the nodes in the port's subnet.
-std::vector<peer_path> relay_service::paths_by(const network_facts& port) const {
-    std::vector<peer_path> found;
-    std::ranges::copy_if(
-        the_.config.peers.paths, std::back_inserter(found), [&](const peer_path& path) {
-            return path.link && port.fixed.contains(path.source) && is_on_link(path.address, port);
-        });
-    return found;
-}
-
-// Only members help each other: a node that is out could reach a fence device otherwise.
-std::vector<std::uint32_t> relay_service::candidates_for(const network_facts& port) const {
-    const auto partners = the_.paths.partners();
-    const auto paths = paths_by(port);
-    std::vector<std::uint32_t> found;
-    std::ranges::copy_if(partners, std::back_inserter(found), [&](std::uint32_t each) {
-        return !port.cluster_link || std::ranges::count(paths, each, &peer_path::node_id) != 0;
-    });
-    return found;
-}
-
-// The address by which the neighbours find the port's network among their own.
-std::optional<net::ip_address> relay_service::name_of(const network_facts& port) const {
-    if (const auto paths = paths_by(port); !paths.empty()) {
-        return paths.front().source;
-    }
-    const auto addresses = addresses_to_relay(port);
-    return addresses.empty() ? std::nullopt : std::optional(addresses.front());
-}
-
-std::string relay_service::why_not_covered(const network_facts& port) const {
-    auto reason = seen_.own->tables ? daemon::why_not_covered(port, *seen_.own->tables, to_volumes_)
-                                    : std::string();
-    if (reason.empty() && (port.cluster_link ? paths_by(port).empty() : !port.is_shared)) {
-        // A neighbour must go on passing stray packets, whatever becomes of the other node.
-        const bool is_in_use = lent_.contains(port.link.name);
-        return is_in_use ? "" : "no other node is in its subnet";
-    }
-    return reason;
-}
-
 void relay_service::follow_volumes() {
     if (next_to_volumes_.valid() &&
         next_to_volumes_.wait_for(std::chrono::seconds(0)) == std::future_status::ready) {
@@ -152,50 +88,40 @@ void relay_service::follow_volumes() {
 
 void relay_service::on_message(std::uint32_t from, std::span<const std::byte> bytes) {
     const auto message = parse_relay_message(bytes);
-    if (!message) {
+    const auto partners = the_.paths.partners();
+    const network_facts* const port = message ? broker_.admit(from, *message, partners) : nullptr;
+    if (port == nullptr) {
         return;
     }
-    const bool is_request = message->kind == relay_kind::request;
-    const auto& networks = seen_.own->networks;
-    const auto port = std::ranges::find_if(networks, [&](const network_facts& each) {
-        const bool fits = is_request ? each.has_carrier && is_on_link(message->port, each) &&
-                                           std::ranges::count(each.addresses, message->port) == 0
-                                     : name_of(each) == message->port;
-        return fits && states_.contains(each.link.name) &&
-               std::ranges::count(candidates_for(each), from) != 0;
-    });
-    if (port == networks.end()) {
-        return;
-    }
-    for (const peer_path& path : paths_by(*port)) {
-        if (path.node_id == from) {
-            node_macs_[path.address] = message->mac;
-        }
-    }
-    if (is_request) {
+    if (message->kind == relay_kind::request) {
         on_request(from, *port, *message);
-    } else {
-        on_offer(from, *port, *message);
+        return;
+    }
+    const auto now = relay_now();
+    states_[port->link.name].recorder.take_offer(from, message->offer, now);
+    if (const auto todo = broker_.take_offer(from, *port, *message, partners, now)) {
+        act(*todo);
+        want_detours();
     }
 }
 
 void relay_service::step() {
-    seen_ = the_.network.latest();
-    filter_ = {seen_.own->of_nodes, {storage_ports.begin(), storage_ports.end()}};
-    filter_.remote_ports.insert(the_.config.paths.qnetd_port);
     follow_volumes();
-    auto former = std::exchange(states_, {});
-    uncovered_.clear();
-    for (const network_facts& port : seen_.own->networks) {
-        if (!daemon::has_subnet(port)) {
-            continue;
-        }
-        if (auto reason = why_not_covered(port); !reason.empty()) {
-            uncovered_[port.link.name] = std::move(reason);
-            continue;
-        }
-        states_.insert(former.extract(port.link.name));
-        follow_port(port);
+    std::set<std::string> lent;
+    for (const auto& [name, port] : lent_) {
+        lent.insert(name);
+    }
+    for (const auto* const port : broker_.take_snapshot(the_.network.latest(), to_volumes_, lent)) {
+        broker_.take_obstacle(
+            *port, the_.inlet.obstacle(the_.kernel, *seen_.own->tables, port->link.index));
+    }
+    std::erase_if(states_,
+                  [&](const auto& each) { return !broker_.covered().contains(each.first); });
+    for (const auto& [name, port] : broker_.covered()) {
+        states_[name].claimed.clear();
+    }
+    for (const auto& todo : broker_.step(the_.paths.partners(), relay_now())) {
+        act(todo);
     }
     ++steps_;
     follow_lent_ports();
@@ -206,83 +132,35 @@ void relay_service::step() {
 
 // --- The node that has lost its port.
 
-void relay_service::follow_port(const network_facts& port) {
-    own_port& state = states_[port.link.name];
-    state.claimed.clear();
-    const net::host_network* const host = seen_.own->tables.get();
-    if (host != nullptr &&
-        (is_lost(seen_.verdict_on(port)) || steps_ % steps_per_filter_check == 0)) {
-        state.obstacle = the_.inlet.obstacle(the_.kernel, *host, port.link.index);
-    }
-    ask(port, decide(port).to_ask);
+relay_policy::action relay_service::record_step(const network_facts& port, relay_policy& policy,
+                                                port_verdict verdict,
+                                                const std::vector<std::uint32_t>& candidates,
+                                                relay_policy::time now) {
+    return states_[port.link.name].recorder.step(
+        policy, verdict, candidates, now,
+        {the_.config.node_id, port.link.name, decisions_, the_.log});
 }
 
-relay_policy::action relay_service::decide(const network_facts& port) {
-    own_port& state = states_[port.link.name];
-    // A NIC that is unplugged on all nodes is no reason to load the ring for good.
-    const bool may_ask = state.obstacle.empty() && (port.cluster_link || port.is_lit_elsewhere);
-    const auto candidates = may_ask ? candidates_for(port) : std::vector<std::uint32_t>();
-    const std::uint32_t former = state.policy.neighbour();
-    auto action = state.recorder.step(state.policy, seen_.verdict_on(port), candidates, relay_now(),
-                                      {the_.config.node_id, port.link.name, decisions_, the_.log});
-    if (state.policy.neighbour() != former) {
-        state.confirmed.clear();
+void relay_service::act(const relay_broker::port_actions& todo) {
+    const network_facts& port = *todo.port;
+    if (todo.way) {
+        cut_.set(port.link.index, *todo.way == 0 ? cut_port() : way_by(*todo.way, port));
     }
-    // After a repair, the way is left to expire, so that no packet on it is lost.
-    if (state.policy.neighbour() != 0) {
-        keep_way(port);
-    } else if (former != 0 && is_lost(seen_.verdict_on(port))) {
-        cut_.set(port.link.index, {});
-    }
-    if (lent_port* const speaker = action.announces ? lend(port) : nullptr) {
+    if (lent_port* const speaker = todo.announces ? lend(port) : nullptr) {
         speaker->with_claims(
             [&](auto& claims) { claims.announce_own(addresses_to_relay(port), relay_now()); });
     }
-    return action;
-}
-
-void relay_service::ask(const network_facts& port, const std::set<std::uint32_t>& nodes) {
-    const auto name = nodes.empty() ? std::nullopt : name_of(port);
-    if (!name || !port.link.mac) {
-        return;
-    }
-    for (const std::uint32_t node_id : nodes) {
-        relay_message request{.port = *name, .mac = *port.link.mac};
-        if (node_id == states_[port.link.name].policy.neighbour()) {
-            request.addresses = addresses_to_relay(port);
-            request.is_proven = is_proven(port.relay);
-        }
-        if (node_id != 0) {
-            link_.tell(node_id, request);
-        }
+    for (const auto& [node_id, request] : todo.requests) {
+        link_.tell(node_id, request);
     }
 }
 
-void relay_service::on_offer(std::uint32_t from, const network_facts& port,
-                             const relay_message& offer) {
-    own_port& state = states_[port.link.name];
-    state.recorder.take_offer(from, offer.offer, relay_now());
-    if (state.policy.neighbour() == from) {
-        state.confirmed = offer.addresses;
-        if (offer.mtu_bytes < std::min(port.link.mtu_bytes, net::mtu_bytes_max)) {
-            state.at_best = relay_state::smaller_mtu;
-        } else {
-            state.at_best =
-                offer.has_node_as_client ? relay_state::node_is_client : relay_state::complete;
-        }
-    } else if (state.policy.neighbour() == 0) {
-        decide(port);  // the next step may come after TCP's next attempt
-        ask(port, {state.policy.neighbour()});
-        want_detours();
-    }
-}
-
-void relay_service::keep_way(const network_facts& port) {
-    cut_port way{states_[port.link.name].policy.neighbour(),
+cut_port relay_service::way_by(std::uint32_t neighbour, const network_facts& port) const {
+    cut_port way{neighbour,
                  port.link.mac.value_or(net::mac_address()),
                  addresses_to_relay(port),
                  port.routes,
-                 filter_,
+                 broker_.filter(),
                  relay_now() + relay_lifetime};
     // A [[route]] keeps the packets that it had before the fault.
     for (const route_config& route : the_.config.routes) {
@@ -292,13 +170,13 @@ void relay_service::keep_way(const network_facts& port) {
             }
         }
     }
-    cut_.set(port.link.index, std::move(way));
+    return way;
 }
 
 void relay_service::add_detour(const network_facts& port, kernel_wish& all) {
     const ring_config& ring = link_.ring.config();
     const auto with_ports = fmt::format("meta l4proto {{ 6, 17 }} th dport != {{ {} }}",
-                                        fmt::join(filter_.remote_ports, ", "));
+                                        fmt::join(broker_.filter().remote_ports, ", "));
     for (const std::string& match : {with_ports, std::string("meta l4proto { 1, 58 }")}) {
         all.diverted.push_back({port.link.name, match, ring.link,
                                 link_.ring.route_interface_index(),
@@ -308,12 +186,10 @@ void relay_service::add_detour(const network_facts& port, kernel_wish& all) {
 
 void relay_service::want_detours() {
     kernel_wish wanted;
-    sensor::relay_way way{{}, link_.ring.route_interface_index(), link_.ring.config().link};
-    for (const auto& [name, state] : states_) {
-        if (state.policy.neighbour() != 0) {
-            add_detour(*seen_.network(name), wanted);
-            way.relayed[seen_.network(name)->link.index] = state.at_best;
-        }
+    sensor::relay_way way{broker_.relayed(), link_.ring.route_interface_index(),
+                          link_.ring.config().link};
+    for (const auto& [index, at_best] : way.relayed) {
+        add_detour(*seen_.network(index), wanted);
     }
     if (way.relayed.empty()) {
         cut_.forget_paths();
@@ -334,32 +210,15 @@ void relay_service::want_detours() {
 // --- The neighbour.
 
 void relay_service::on_request(std::uint32_t from, const network_facts& port,
-                               relay_message request) {
-    const bool can_help = states_[port.link.name].policy.neighbour() == 0;
-    lent_port* const lent = can_help ? lend(port) : nullptr;
+                               const relay_message& request) {
+    lent_port* const lent = lend(port);
     if (lent == nullptr) {
         return;
     }
-    std::erase_if(request.addresses, [&](const net::ip_address& each) {
-        return filter_.nodes.contains(each) &&
-               std::ranges::none_of(the_.config.peers.paths, [&](const auto& other) {
-                   return other.address == each && other.node_id == from;
-               });
-    });
-    relay_message offer{relay_kind::offer, request.port,
-                        port.view.state == rules::network_state::answers ? relay_offer::gateway
-                                                                         : relay_offer::carrier,
-                        port.link.mac.value_or(net::mac_address())};
+    relay_message offer;
     lent->with_claims([&](address_claims& claims) {
-        claims.take(from, request, relay_now());
-        offer.addresses = claims.claimed(relay_now())[from];
-        // `peers` carries the version of IP in which the nodes know each other here.
-        offer.has_node_as_client =
-            std::ranges::any_of(claims.asked_by_nodes(from), [&](const auto& each) {
-                return std::ranges::count(port.fixed, each.family, &net::ip_address::family) == 0;
-            });
+        offer = broker_.take_request(from, port, request, claims, relay_now());
     });
-    offer.mtu_bytes = static_cast<std::uint16_t>(std::min(port.link.mtu_bytes, net::mtu_bytes_max));
     states_[port.link.name].proven[from] = request.is_proven;
     link_.tell(from, offer);
     want_detours();
@@ -411,38 +270,10 @@ void relay_service::follow_lent_ports() {
 }
 
 void relay_service::update(lent_port& lent, const network_facts& port) {
-    const net::host_network* const host = seen_.own->tables.get();
-    if (host == nullptr || !port.link.mac) {
-        return;
+    if (seen_.own->tables && port.link.mac) {
+        lent.update(broker_.surroundings_of(port),
+                    broker_.arp_limit(port, lent_.size(), !lent.taken().empty()));
     }
-    port_surroundings around{.mac = *port.link.mac,
-                             .addresses = port.addresses,
-                             .filter = filter_,
-                             .index = port.link.index,
-                             .senders = seen_.own->senders,
-                             .mtu_bytes = port.link.mtu_bytes};
-    for (const net::interface_address& each : host->addresses) {
-        around.reserved.insert(each.address);
-    }
-    around.reserved.insert(port.gateways.begin(), port.gateways.end());
-    for (const net::neighbour_entry& each : host->neighbours) {
-        if (filter_.nodes.contains(each.address)) {
-            node_macs_.try_emplace(each.address, each.mac);
-        } else if (each.interface_index == port.link.index &&
-                   std::ranges::count(port.gateways, each.address) != 0) {
-            around.gateways.push_back({each.address, each.mac});
-        }
-    }
-    for (const auto& [address, mac] : node_macs_) {
-        around.node_macs.insert(mac);
-    }
-    const int witnesses = std::max(1, static_cast<int>(seen_.own->hosts_asked_by_arp));
-    // A port that only takes its own addresses back has had its answer, so the questions end.
-    const int least = lent.taken().empty() ? arp_on_return : 1;
-    // VLANs may share one port of the switch.
-    const int all = port.cluster_link ? arp_of_all : arp_of_all + 1;
-    const int left = (all - arp_per_witness * witnesses) / static_cast<int>(lent_.size());
-    lent.update(std::move(around), static_cast<std::size_t>(std::max(least, left)));
 }
 
 // --- Status.
@@ -450,16 +281,16 @@ void relay_service::update(lent_port& lent, const network_facts& port) {
 void relay_service::report_port(const network_facts& port, control::relay_status& status) const {
     const std::string& name = port.link.name;
     const own_port& state = states_.at(name);
+    const auto& [policy, own_obstacle, confirmed, at_best] = broker_.covered().at(name);
     const std::uint32_t own = the_.config.node_id;
-    const auto obstacle =
-        state.policy.neighbour() == 0 ? state.obstacle : the_.shared.table_error();
+    const auto obstacle = policy.neighbour() == 0 ? own_obstacle : the_.shared.table_error();
     status.interfaces.push_back({name, obstacle.empty(), obstacle});
     // A filter on some further NIC does not lower the state of a healthy cluster.
     if (!obstacle.empty() && port.cluster_link) {
         status.problems.push_back(fmt::format("the relay stays off for {}: {}", name, obstacle));
-    } else if (obstacle.empty() && !state.confirmed.empty()) {
+    } else if (obstacle.empty() && !confirmed.empty()) {
         auto& relayed = status.ports.emplace_back(
-            relayed_port(the_.config.paths, own, state.policy.neighbour(), name, state.confirmed));
+            relayed_port(the_.config.paths, own, policy.neighbour(), name, confirmed));
         relayed.proven = is_proven(port.relay);
         relayed.shortfall = has_clients(port, seen_.own->use) ? shortfall_of(port.relay) : "";
     }
@@ -486,7 +317,7 @@ control::relay_status relay_service::report() const {
     for (const auto& [name, state] : states_) {
         report_port(*seen_.network(name), status);
     }
-    for (const auto& [name, reason] : uncovered_) {
+    for (const auto& [name, reason] : broker_.uncovered()) {
         status.interfaces.push_back({name, false, reason});
     }
     return status;

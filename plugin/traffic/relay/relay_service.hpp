@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Runs the relay (doc/admin/relay.md) for each port on a network that another node shares, in both
-// roles: asks for a neighbour while the port is lost, and lends it to others while it works. Main
-// thread only; the packets take other threads.
+// Runs the relay (doc/admin/relay.md): gives relay_broker its input, and sets up the ways and the
+// lent ports that it asks for. Main thread only; the packets take other threads.
 #pragma once
 
 #include <future>
@@ -11,6 +10,7 @@
 #include "plugin/traffic/reconciler.hpp"
 #include "plugin/traffic/relay/cut_ports.hpp"
 #include "plugin/traffic/relay/lent_port.hpp"
+#include "plugin/traffic/relay/relay_broker.hpp"
 #include "plugin/traffic/relay/relay_recorder.hpp"
 #include "plugin/traffic/relay/relay_report.hpp"
 #include "plugin/traffic/ring_traffic.hpp"
@@ -41,31 +41,24 @@ class relay_service {
 
   private:
     struct own_port {
-        relay_policy policy;
         relay_recorder recorder;
-        std::string obstacle;                    // to being relayed
-        std::string error;                       // of lending
-        std::vector<net::ip_address> confirmed;  // the neighbour claims these
+        std::string error;                                              // of lending
         std::map<std::uint32_t, std::vector<net::ip_address>> claimed;  // for other nodes
         std::map<std::uint32_t, std::optional<bool>> proven;            // as these tell
-        relay_state at_best = relay_state::complete;                    // by the neighbour's offer
         unsigned lent_at = 0;
     };
 
     bool on_datagram(std::uint32_t from, ring_datagram datagram);
     void on_message(std::uint32_t from, std::span<const std::byte> bytes);
-    void on_request(std::uint32_t from, const network_facts& port, relay_message request);
-    void on_offer(std::uint32_t from, const network_facts& port, const relay_message& offer);
+    void on_request(std::uint32_t from, const network_facts& port, const relay_message& request);
 
     void follow_volumes();
-    std::string why_not_covered(const network_facts& port) const;
-    std::vector<peer_path> paths_by(const network_facts& port) const;
-    std::vector<std::uint32_t> candidates_for(const network_facts& port) const;
-    std::optional<net::ip_address> name_of(const network_facts& port) const;
-    void follow_port(const network_facts& port);
-    relay_policy::action decide(const network_facts& port);
-    void ask(const network_facts& port, const std::set<std::uint32_t>& nodes);
-    void keep_way(const network_facts& port);
+    relay_policy::action record_step(const network_facts& port, relay_policy& policy,
+                                     port_verdict verdict,
+                                     const std::vector<std::uint32_t>& candidates,
+                                     relay_policy::time now);
+    void act(const relay_broker::port_actions& todo);
+    cut_port way_by(std::uint32_t neighbour, const network_facts& port) const;
     void want_detours();
     void add_detour(const network_facts& port, kernel_wish& all);
 
@@ -75,15 +68,13 @@ class relay_service {
     void report_port(const network_facts& port, control::relay_status& status) const;
 
     const parts the_;
-    snapshot seen_;
     relay_link link_;
     cut_ports cut_;
-    relay_filter filter_;
-    std::map<std::string, own_port> states_;        // of the covered interfaces
-    std::map<std::string, std::string> uncovered_;  // the others, with the reason
+    relay_broker broker_;
+    const snapshot& seen_ = broker_.seen();
+    std::map<std::string, own_port> states_;  // of the covered interfaces
     std::set<std::string> to_volumes_;
     std::future<std::set<std::string>> next_to_volumes_;
-    std::map<net::ip_address, net::mac_address> node_macs_;
     relay_journal journal_;
     decision_store decisions_{the_.log};
     unsigned steps_ = 0;

@@ -5,8 +5,7 @@
 #include "plugin/net/udp_packet.hpp"
 #include "plugin/sensor/peer_probe.hpp"
 #include "plugin/traffic/peer_table.hpp"
-#include "plugin/traffic/peers/shared_subnets.hpp"
-#include "plugin/traffic/peers/subnet_survey.hpp"
+#include "plugin/traffic/peers/peer_carrier.hpp"
 
 namespace diskhb::ringd::subnets_tests {
 namespace {
@@ -288,6 +287,220 @@ TEST(found_subnet_test, reads_the_ends_of_a_tunnel) {
                 ElementsAre(ip("10.1.0.2"), ip("fd00::3")));
     EXPECT_THAT(tunnel_ends_in("vxlan id 7 remote 10.1.0.2 local 10.1.0.1 dev eth1"),
                 ElementsAre(ip("10.1.0.2")));
+}
+
+// Node 1, with a link of Corosync and a second subnet to node 2, which the test plays.
+class peer_carrier_test : public testing::Test {
+  protected:
+    static daemon_config two_nodes() {
+        daemon_config config;
+        config.node_id = 1;
+        config.nodes = {{"n1", 1, {}}, {"n2", 2, {}}};
+        config.rings.emplace_back().link = 1;
+        config.peers.ring = "dhb0";
+        config.peers.paths = {{2, "n2", ip("192.0.2.1"), ip("192.0.2.2"), 0}};
+        return config;
+    }
+
+    peer_carrier_test() {
+        auto host = std::make_shared<net::host_network>();
+        host->addresses = {{1, "eth0", ip("192.0.2.1"), 24}, {2, "eth1", ip("10.1.0.1"), 24}};
+        network_facts& second = own_->networks.emplace_back();
+        second.link = host->links.emplace_back(
+            net::link_info{2, true, true, 1500, 0, "", "eth1", 0, 0, net::mac_address{2}});
+        second.has_carrier = second.is_shared = second.is_lit_elsewhere = true;
+        own_->tables = host;
+        peers_->corosync.links.others.emplace_back().node_id = 2;
+        peers_->corosync.links.others[0].links[1].connected = true;
+        carrier_->take_config();
+    }
+
+    void probe_network() {
+        peers_->corosync.links.others[0].links[0].connected = !lost_.contains(first_);
+        for (const peer_path& path : carrier_->probed_paths()) {
+            network_finding& found = peers_->addresses[path.address];
+            const bool passes = !lost_.contains(path.address);
+            found.path = path;
+            found.verdict.is_proven |= passes;
+            found.verdict.missed = passes ? 0 : found.verdict.missed + 1;
+            found.verdict.answered = passes ? found.verdict.answered + 1 : 0;
+        }
+    }
+
+    void answer(const subnet_actions& todo) {
+        input_.subnets = {};
+        if (todo.survey_scope) {
+            input_.subnets.scope = scope_;
+        }
+        if (todo.survey_filters) {
+            input_.subnets.filters = {{first_, {}}, {second_, filters_}};
+        }
+        if (!todo.lists.empty() && has_peers_) {
+            carrier_->take_list(2, {{{second_, 24, their_mac}}});
+        }
+        if (!todo.questions.empty() && passes_arp_) {
+            input_.subnets.arp_answers = {{2, {second_, their_mac}}};
+        }
+        record_ = todo.record.value_or(record_);
+    }
+
+    void run(int steps) {
+        for (; steps > 0; --steps) {
+            now_ += peer_policy::step_interval;
+            probe_network();
+            const auto todo = carrier_->step(input_, now_);
+            carrier_->take_routes([&](const peer_path&) { return route_error_; }, now_);
+            answer(todo.subnets);
+            for (auto [path, probe] : todo.probes) {
+                probe.is_reply = true;
+                if (has_peers_ && carrier_->take_probe(2, probe, now_).injects && passes_test_) {
+                    carrier_->take_firewall_test(probe, now_);
+                }
+            }
+        }
+    }
+    void lose(std::set<net::ip_address> addresses) {
+        run(30);
+        EXPECT_EQ(carrier_->why_uncarried(), "");
+        lost_ = std::move(addresses);
+        run(20);
+    }
+    bool is_carried(const net::ip_address& address) const {
+        return carrier_->paths().at(address).is_on_ring;
+    }
+
+    const net::ip_address first_ = ip("192.0.2.2");
+    const net::ip_address second_ = ip("10.1.0.2");
+    daemon_config config_ = two_nodes();
+    std::optional<peer_carrier> carrier_{std::in_place, config_, 7};
+    std::shared_ptr<peer_states> peers_ = std::make_shared<peer_states>();
+    std::shared_ptr<own_states> own_ = std::make_shared<own_states>();
+    carrier_input input_{{peers_, own_}, {{2}}};
+    peer_carrier::time now_{0};
+    std::set<net::ip_address> lost_;
+    subnet_scope scope_;
+    filter_verdict filters_;
+    std::string route_error_;
+    std::string record_;
+    bool has_peers_ = true;
+    bool passes_arp_ = true;
+    bool passes_test_ = true;
+};
+
+TEST_F(peer_carrier_test, carries_a_found_subnet_while_it_is_lost) {
+    lose({second_});
+    EXPECT_TRUE(is_carried(second_));
+    EXPECT_FALSE(is_carried(first_));
+    EXPECT_EQ(carrier_->why_uncarried(), "");
+    EXPECT_EQ(config_.peers.paths.back().origin, path_origin::found);
+    lost_.clear();
+    run(5);
+    EXPECT_FALSE(is_carried(second_));
+}
+
+TEST_F(peer_carrier_test, opens_no_port_that_the_firewall_closes_on_the_nic) {
+    filters_.opens = "5432/tcp is closed";
+    lose({first_, second_});
+    EXPECT_TRUE(is_carried(first_));
+    EXPECT_FALSE(is_carried(second_));
+    EXPECT_THAT(carrier_->why_uncarried(),
+                HasSubstr("10.1.0.0/24 to node 2 (n2) at 10.1.0.2: 5432/tcp is closed"));
+    EXPECT_EQ(carrier_->take_probe(2, {false, second_, ip("10.1.0.1")}, now_).path, nullptr);
+}
+
+TEST_F(peer_carrier_test, counts_no_subnet_as_carried_whose_traffic_the_ring_drops) {
+    filters_.drops = "dhb0r is closed";
+    lose({second_});
+    EXPECT_TRUE(is_carried(second_));
+    EXPECT_THAT(carrier_->why_uncarried(), HasSubstr("dhb0r is closed"));
+}
+
+TEST_F(peer_carrier_test, needs_an_answer_through_the_firewalls) {
+    passes_test_ = false;
+    lose({second_});
+    EXPECT_FALSE(is_carried(second_));
+    EXPECT_THAT(carrier_->why_uncarried(), HasSubstr("UDP port 5404"));
+}
+
+TEST_F(peer_carrier_test, needs_the_route_in_the_kernel) {
+    route_error_ = "no route";
+    lose({first_});
+    EXPECT_FALSE(is_carried(first_));
+    EXPECT_THAT(carrier_->why_uncarried(), HasSubstr("no route"));
+}
+
+TEST_F(peer_carrier_test, tells_of_a_shut_ring_what_it_would_carry) {
+    input_.shut_out = {2};
+    lose({first_, second_});
+    EXPECT_FALSE(is_carried(first_));
+    EXPECT_EQ(carrier_->why_uncarried(), "");
+    input_.shut_out.clear();
+    run(1);
+    EXPECT_TRUE(is_carried(first_));
+}
+
+TEST_F(peer_carrier_test, misses_no_subnet_of_a_dead_node) {
+    has_peers_ = false;
+    lose({first_});
+    EXPECT_THAT(carrier_->why_uncarried(), HasSubstr("does not answer over the ring"));
+    input_.hearers.clear();
+    run(1);
+    EXPECT_EQ(carrier_->why_uncarried(), "");
+}
+
+TEST_F(peer_carrier_test, misses_a_subnet_that_passes_only_arp_when_that_ends) {
+    lost_ = {second_};
+    run(30);
+    EXPECT_EQ(carrier_->why_uncarried(), "");
+    passes_arp_ = false;
+    run(20);
+    EXPECT_THAT(carrier_->why_uncarried(), HasSubstr("no probe has passed"));
+}
+
+TEST_F(peer_carrier_test, misses_a_lost_subnet_of_a_node_that_names_none) {
+    has_peers_ = false;
+    lose({});
+    own_->networks[0].has_carrier = false;
+    run(1);
+    EXPECT_THAT(carrier_->why_uncarried(), HasSubstr("10.1.0.0/24 to node 2: that node names no"));
+}
+
+TEST_F(peer_carrier_test, carries_nothing_that_may_lie_under_a_tunnel) {
+    scope_.unknown_tunnel = "tun0";
+    lose({second_});
+    EXPECT_FALSE(is_carried(second_));
+    EXPECT_THAT(carrier_->why_uncarried(), HasSubstr("under the tunnel tun0"));
+}
+
+TEST_F(peer_carrier_test, leaves_out_the_way_to_the_volume) {
+    scope_.left_out = {"eth1"};
+    lose({second_});
+    EXPECT_FALSE(carrier_->paths().contains(second_));
+    EXPECT_EQ(carrier_->why_uncarried(), "");
+}
+
+TEST_F(peer_carrier_test, carries_a_found_subnet_after_a_restart_in_the_fault) {
+    lose({first_, second_});
+    config_ = two_nodes();
+    peers_->addresses.clear();
+    carrier_.emplace(config_, 8, record_).take_config();
+    run(30);
+    EXPECT_TRUE(is_carried(second_));
+}
+
+TEST_F(peer_carrier_test, takes_the_first_ring_on_which_the_node_beats) {
+    input_.hearers = {{2, 0, std::chrono::seconds(1)}, {2, 1}, {2, 2}};
+    lose({first_});
+    EXPECT_EQ(carrier_->paths().at(first_).ring, 1U);
+}
+
+TEST_F(peer_carrier_test, answers_only_the_owner_of_an_address_and_only_injected_tests) {
+    const peer_probe probe{false, first_, ip("192.0.2.1"), firewall_test_bit};
+    EXPECT_FALSE(carrier_->take_probe(3, probe, now_).injects);
+    EXPECT_FALSE(carrier_->take_firewall_test(probe, now_).reply);
+    EXPECT_FALSE(carrier_->take_probe(2, probe, now_).reply);
+    EXPECT_TRUE(carrier_->take_firewall_test(probe, now_).reply);
+    EXPECT_FALSE(carrier_->take_firewall_test(probe, now_).reply);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "plugin/net/udp_packet.hpp"
 #include "plugin/sensor/inquiry.hpp"
 #include "plugin/traffic/relay/next_hops.hpp"
+#include "plugin/traffic/relay/relay_broker.hpp"
 
 namespace diskhb::ringd::of_relay_test {
 
@@ -304,6 +305,151 @@ TEST(relay_packets, are_split_as_their_sender_made_them) {
     net::undo_offloads({.merge_type = 5, .segment_bytes = 1200}, datagram(2501), buffer,
                        [&](std::size_t size) { parts.emplace_back(buffer.data(), &buffer[size]); });
     EXPECT_THAT(parts, ElementsAre(datagram(1200), datagram(1200), datagram(101)));
+}
+
+// One of the three nodes, with one port.
+struct brokering_node {
+    brokering_node(std::uint8_t number, bool has_carrier) {
+        config.node_id = number;
+        own->tables = std::make_shared<net::host_network>();
+        own->of_nodes = {cut.address, here.address, third.address};
+        port.link = {1, true, has_carrier, 1500, 0, "", "eth0", 0, 0, host(number).mac};
+        port.cluster_link = 0;
+        port.has_carrier = has_carrier;
+        port.view.state =
+            has_carrier ? rules::network_state::answers : rules::network_state::no_carrier;
+        port.addresses = {host(number).address};
+        port.fixed = {host(number).address};
+        port.routes.emplace_back().destination = {host(0).address, 24};
+        for (std::uint8_t other = 1; other <= 3; ++other) {
+            if (other != number) {
+                config.peers.paths.push_back(
+                    {other, "", host(number).address, host(other).address, 0});
+                partners.insert(other);
+            }
+        }
+    }
+    void look() { broker.take_snapshot({.own = own}, {}, lent); }
+
+    daemon_config config;
+    std::shared_ptr<own_states> own = std::make_shared<own_states>();
+    network_facts& port = own->networks.emplace_back();
+    relay_broker broker{config};
+    std::set<std::uint32_t> partners;
+    std::set<std::string> lent;
+};
+
+// Node 1 has lost its carrier, and only node 2 answers it.
+class relay_brokers : public testing::Test {
+  protected:
+    relay_brokers() { cut_.port.addresses.push_back(floating); }
+
+    void run(int steps) {
+        for (; steps > 0; --steps, now_ += 100ms) {
+            cut_.look();
+            here_.look();
+            around_ = here_.broker.surroundings_of(here_.port);
+            for (const auto& todo : cut_.broker.step(cut_.partners, now_)) {
+                last_ = todo;
+                for (const auto& [to, request] : todo.requests) {
+                    if (to == 2) {
+                        deliver(request);
+                    }
+                }
+            }
+        }
+    }
+    void deliver(const relay_message& request) {
+        if (here_.broker.admit(1, request, here_.partners) == nullptr) {
+            return;
+        }
+        const auto offer = here_.broker.take_request(1, here_.port, request, claims_, now_);
+        if (cut_.broker.admit(2, offer, cut_.partners) != nullptr) {
+            at_offer_ = cut_.broker.take_offer(2, cut_.port, offer, cut_.partners, now_);
+        }
+    }
+    std::vector<net::ip_address> served() { return claims_.claimed(now_)[1]; }
+
+    brokering_node cut_{1, false};
+    brokering_node here_{2, true};
+    port_surroundings around_;
+    speech_budget budget_;
+    address_claims claims_{around_, budget_};
+    relay_broker::port_actions last_;
+    std::optional<relay_broker::port_actions> at_offer_;
+    relay_broker::time now_{0};
+};
+
+TEST_F(relay_brokers, begin_with_the_first_offer_and_announce_after_the_repair) {
+    run(1);
+    EXPECT_EQ(at_offer_.value_or(last_).way, 2U);
+    run(1);
+    EXPECT_EQ(last_.way, 2U);
+    EXPECT_THAT(served(), ElementsAre(cut.address, floating));
+    EXPECT_EQ(cut_.broker.covered().at("eth0").confirmed, served());
+    EXPECT_THAT(cut_.broker.relayed(), ElementsAre(testing::Pair(1, relay_state::complete)));
+    cut_.port.view.state = rules::network_state::answers;
+    run(1);
+    EXPECT_TRUE(last_.announces);
+    EXPECT_EQ(last_.way, std::nullopt);
+    EXPECT_THAT(served(), IsEmpty());
+    EXPECT_THAT(cut_.broker.relayed(), IsEmpty());
+}
+
+TEST_F(relay_brokers, serve_only_partners) {
+    here_.partners.erase(1);
+    run(5);
+    EXPECT_THAT(served(), IsEmpty());
+    EXPECT_THAT(cut_.broker.relayed(), IsEmpty());
+}
+
+TEST_F(relay_brokers, drop_the_way_at_once_when_the_neighbour_is_no_partner) {
+    run(2);
+    cut_.partners.erase(2);
+    run(1);
+    EXPECT_EQ(last_.way, 0U);
+    EXPECT_THAT(served(), IsEmpty());
+}
+
+TEST_F(relay_brokers, stay_off_above_a_filter) {
+    cut_.look();
+    EXPECT_THAT(cut_.broker.take_snapshot({.own = cut_.own}, {}, {}), ElementsAre(&cut_.port));
+    cut_.broker.take_obstacle(cut_.port, "a filter");
+    run(5);
+    EXPECT_THAT(last_.requests, IsEmpty());
+}
+
+TEST_F(relay_brokers, take_no_address_of_a_third_node_and_no_tentative_one) {
+    cut_.port.addresses = {cut.address, third.address, floating};
+    cut_.port.tentative = {floating};
+    run(2);
+    EXPECT_THAT(served(), ElementsAre(cut.address));
+}
+
+TEST_F(relay_brokers, keep_no_service_behind_a_smaller_mtu) {
+    cut_.port.link.mtu_bytes = 9000;
+    run(2);
+    EXPECT_THAT(cut_.broker.relayed(), ElementsAre(testing::Pair(1, relay_state::smaller_mtu)));
+}
+
+TEST_F(relay_brokers, lend_no_port_that_is_lost_or_relayed) {
+    const relay_message request{.port = here.address};
+    here_.port.has_carrier = false;
+    run(2);
+    EXPECT_THAT(served(), IsEmpty());
+    here_.port.has_carrier = cut_.port.has_carrier = true;
+    EXPECT_EQ(cut_.broker.admit(2, request, cut_.partners), &cut_.port);
+    run(2);
+    EXPECT_EQ(cut_.broker.admit(2, request, cut_.partners), nullptr);
+}
+
+TEST_F(relay_brokers, cover_a_port_without_other_nodes_only_while_it_is_lent) {
+    here_.config.peers.paths.clear();
+    here_.look();
+    EXPECT_EQ(here_.broker.uncovered().at("eth0"), "no other node is in its subnet");
+    here_.lent = {"eth0"};
+    here_.look();
+    EXPECT_TRUE(here_.broker.covered().contains("eth0"));
 }
 
 }  // namespace diskhb::ringd::of_relay_test
