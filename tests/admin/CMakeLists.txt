@@ -40,9 +40,10 @@ add_admin_test(from_clone 3600)
 add_admin_test(machines 1500)
 add_admin_test(first_setup 1500 pcs)
 add_admin_test(first_setup 1500 crm)
-add_admin_test(standby 1800 faults)
-add_admin_test(standby 3600 upgrade)
-add_admin_test(upgrade 1800)
+add_admin_test(attributes 1800)
+add_admin_test(upgrade 2400 close)
+add_admin_test(upgrade 2400 standby)
+add_admin_test(upgrade 2400 relay)
 add_admin_test(corosync_crash 1800)
 add_admin_test(life 3000 ring)
 add_admin_test(life 3000 tie-breaker)
@@ -54,8 +55,8 @@ set_tests_properties(admin.setup_files.Apply PROPERTIES ${DISKHB_WAITS})
 set_tests_properties(${daemons} PROPERTIES ${DISKHB_WAITS} RESOURCE_LOCK admin_waits)
 # Clusters in containers.
 set(clusters admin.from_clone admin.machines admin.first_setup.pcs admin.first_setup.crm
-    admin.life.ring admin.life.tie-breaker admin.standby.faults admin.standby.upgrade admin.upgrade
-    admin.corosync_crash)
+    admin.life.ring admin.life.tie-breaker admin.attributes admin.upgrade.close admin.upgrade.standby
+    admin.upgrade.relay admin.corosync_crash)
 set_tests_properties(${clusters} PROPERTIES ${DISKHB_PACEMAKER})
 # These depend on time, so they run with the cluster tests, not beside tests that compute.
 set_property(TEST admin.rootless admin.setup_files.Apply ${daemons} ${clusters} APPEND PROPERTY LABELS timed)
@@ -74,4 +75,4 @@ endforeach()
 
 # What tests/run --full also runs on the other Debian suite.
 set_property(TEST admin.units admin.setup admin.tools admin.agents admin.packages
-    admin.first_setup.pcs admin.first_setup.crm admin.standby.faults APPEND PROPERTY LABELS smoke)
+    admin.first_setup.pcs admin.first_setup.crm admin.attributes APPEND PROPERTY LABELS smoke)

@@ -55,9 +55,6 @@ target_link_libraries(stop_program PRIVATE diskhb_internal)
 # Preloaded into a daemon, this stands in for the kernel of a half-broken host.
 add_library(host_faults MODULE programs/host_faults.cpp)
 target_link_libraries(host_faults PRIVATE ${CMAKE_DL_LIBS})
-# Preloaded into Pacemaker, this delays the result of a fencing.
-add_library(late_fencer MODULE programs/late_fencer.cpp)
-target_link_libraries(late_fencer PRIVATE PkgConfig::cpg ${CMAKE_DL_LIBS})
 
 optimize_less(-O1 channel_stream)
 use_headers(diskhb_plugin_headers always_yes channel_stream cmap_probe quorum_watch stop_program vote_probe
@@ -70,7 +67,7 @@ optimize_less(-Og always_yes cmap_probe cpg_stream quorum_watch stop_program vot
 
 set(DISKHB_SLOW_PROGRAMS channel_stream cmap_probe PARENT_SCOPE)
 # No test of CI needs these programs, so only --full builds them.
-set(DISKHB_FULL_ONLY_PROGRAMS always_yes host_faults late_fencer vote_probe stop_program test_feature diskhbd_with_test_feature
+set(DISKHB_FULL_ONLY_PROGRAMS always_yes host_faults vote_probe stop_program test_feature diskhbd_with_test_feature
     diskhb-quorumd_with_test_feature PARENT_SCOPE)
 
 # The kinds of tests, besides those of tests/CMakeLists.txt. Two sites have more processes than one.
@@ -165,7 +162,7 @@ add_lab_test(ALONE 300 ring/test_spin.py file loop)
 add_lab_test(ALONE 300 ring/test_spin.py tmpfs "file control" IN soak)
 add_lab_test(STREAMS 400 ring/test_split.py)
 add_lab_test(ALONE 900 ring/test_upgrade.py feature IN soak)
-add_lab_test(LOADED 3600 ring/test_upgrade.py reference release)
+add_lab_test(LOADED 3600 ring/test_upgrade.py release)
 add_lab_test(STREAMS 400 ring/test_volume_faults.py)
 add_lab_test(LOADED 400 ring/test_volume_replaced.py IN ring)
 add_lab_test(STREAMS 240 ring/test_without_ring.py IN harness)
@@ -195,7 +192,7 @@ add_lab_test(STREAMS 300 traffic/peers/test_addresses.py carried found)
 add_lab_test(STREAMS 1200 traffic/peers/test_cuts.py)
 add_lab_test(STREAMS 600 traffic/peers/test_faults.py faults)
 add_lab_test(STREAMS 300 traffic/peers/test_faults.py drill)
-add_lab_test(STREAMS 300 traffic/peers/test_judgement.py frozen faulty mixed)
+add_lab_test(STREAMS 300 traffic/peers/test_judgement.py frozen faulty)
 add_lab_test(WAITS 300 traffic/peers/test_moved_node.py IN ring)
 add_lab_test(STREAMS 300 traffic/peers/test_subnets.py carried guarded left-out)
 
@@ -274,20 +271,20 @@ add_lab_test(ALONE 600 sites/test_sites.py 0 WITH four_ids IN soak)
 add_lab_test(STREAMS 600 pacemaker/test_agents_at_once.py)
 add_lab_test(PACEMAKER 900 pacemaker/test_attributes.py IN tools)
 add_lab_test(PACEMAKER 900 pacemaker/test_copy.py)
-add_lab_test(STREAMS 600 pacemaker/test_deadline.py crash failing successor no-ring off once told not-ours)
+add_lab_test(STREAMS 600 pacemaker/test_fencings.py restart failing)
 add_lab_test(PACEMAKER 600 pacemaker/test_lifecycle.py IN soak)
 add_lab_test(ALONE 900 pacemaker/test_lifecycle.py WITH three_ids IN soak)
 add_lab_test(PACEMAKER 900 pacemaker/test_pacemaker.py)
 add_lab_test(PACEMAKER 600 pacemaker/test_pacemaker.py drill IN tools)
 add_lab_test(PACEMAKER 600 pacemaker/test_pacemaker.py last-node)
-add_lab_test(STREAMS 900 pacemaker/test_services.py 2 3 "2 odd" "2 bounce" "3 owner" "2 removal")
-add_lab_test(STREAMS 900 pacemaker/test_services.py "2 standby" IN law)
-add_lab_test(STREAMS 3600 pacemaker/test_services_upgrade.py - 0.4.0 0.5.0)
+add_lab_test(STREAMS 900 pacemaker/test_services.py 2 3 "2 odd" "2 bounce" "2 removal")
+add_lab_test(STREAMS 900 pacemaker/test_services.py "2 crash" IN law)
+add_lab_test(STREAMS 3600 pacemaker/test_services_upgrade.py standby owner stopped)
 add_lab_test(PACEMAKER 900 pacemaker/test_setup.py pcs crm)
 
 add_lab_test(STREAMS 3000 setup/test_changes.py "1 200 10")
 add_lab_test(STREAMS 600 setup/test_guests.py IN law)
-add_lab_test(STREAMS 1800 setup/test_inherited.py - 0.1.0 0.5.0)
+add_lab_test(STREAMS 1800 setup/test_inherited.py)
 add_lab_test(WAITS 600 setup/test_interrupted.py "3 refusals" "3 n1 voting" IN tools)
 add_lab_test(WAITS 600 setup/test_interrupted.py "3 reboot" "3 removal")
 add_lab_test(WAITS 1800 setup/test_interrupted.py "2 n1" "3 n1" "2 n2" "3 n2" "2 setup" "3 setup" IN soak)
@@ -348,11 +345,11 @@ add_lab_test(WAITS 120 channel/talk)
 add_lab_test(LOADED 900 channel/test_channel.py IN ring)
 add_lab_test(WAITS 60 lib/test_judging.py IN harness)
 
-# What clients see, each time beside a control. The fixed set has further lines. The two that hang have one control.
+# What clients see, each time beside a control. The fixed set has further lines.
 add_lab_test(LONGEST 900 ../situations cable OPTIONS --busy --new-controls IN quick NEEDS root pacemakerd ping pcs)
-add_lab_test(STREAMS 900 ../situations relay "hanging hanging-standby" standby kill-corosync-passive-full OPTIONS --busy
+add_lab_test(STREAMS 900 ../situations relay hanging standby kill-corosync-passive-full OPTIONS --busy
     --new-controls IN law)
-add_lab_test(STREAMS 900 ../situations own-cable nm-switch cable-returns-standby token mesh-shutdown OPTIONS --busy
+add_lab_test(STREAMS 900 ../situations own-cable nm-switch cable-returns token mesh-shutdown OPTIONS --busy
     --new-controls)
 add_lab_test(ALONE 9000 ../situations IN soak)
 add_lab_test(WAITS 60 situations/test_judgement.py IN law harness)

@@ -39,7 +39,7 @@ class Selection(unittest.TestCase):
 
     def test_even_a_page_selects_the_dangerous_code(self):
         self.assertEqual(parts_for("diskhb/doc/admin/outages.md"), {"law"})
-        self.assertLessEqual({"situations.hanging_hanging-standby", "lab.pacemaker.services.2_standby", "lab.setup.guests",
+        self.assertLessEqual({"situations.hanging", "lab.pacemaker.services.2_crash", "lab.setup.guests",
                               "lab.traffic.relay.guards.firewall"}, tests_with("slow_law"))
 
     def test_a_change_selects_all_that_its_files_select(self):

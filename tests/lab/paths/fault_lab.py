@@ -15,13 +15,12 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 UPGRADE_BUILD = os.path.join(HERE, "../ring/upgrade_build")
 ECHO_STREAM = os.path.join(HERE, "echo_stream")
 AVOID = "avoid_faulty_network = true\n"
-LAST_RELEASE = "0.2.0"
 PING_BYTES = 88  # of knet, with the UDP header, AES and SHA-256
 
 
-def reference_build(*commit):
-    """Folder of the programs of the reference commit, or of this one; None if they are not in the cache."""
-    done = subprocess.run([UPGRADE_BUILD, "--if-cached", *commit], capture_output=True, text=True, check=False)
+def reference_build():
+    """Folder of the programs of the release; None if they are not in the cache."""
+    done = subprocess.run([UPGRADE_BUILD, "--if-cached"], capture_output=True, text=True, check=False)
     return done.stdout.strip() or None
 
 
@@ -39,12 +38,6 @@ def unpack_release(release, root):
     for program in pathlib.Path(root).glob("usr/libexec/diskhb/*"):
         os.symlink(program, f"{root}/bin/{program.name}")
     os.symlink(os.path.join(build_dir(), "tests"), f"{root}/tests")
-
-
-def knows_paths(node):
-    """Whether the node's diskhbd accepts the section [paths]."""
-    with open(node.program("bin/diskhbd"), "rb") as file:
-        return b"avoid_faulty_network" in file.read()
 
 
 def paths(node):
@@ -139,22 +132,19 @@ class DefaultFaultLab(Faults, DefaultLab):
 
 class FaultLab(Faults, Lab):
     """A tuned cluster. `path_keys` is the section [paths]. The nodes named in `older` run the diskhbd
-    of `release`: by default, of the reference commit."""
+    of the release."""
 
-    def __init__(self, name, path_keys=AVOID, older=(), release=(), **options):
-        timers = options.pop("timers", None) or {}
-        if older:
-            timers = {"knet_mtu": 1500, **timers}  # version 0.2.0 would then block a faulty link
-        super().__init__(name, timers=timers, **options)
+    def __init__(self, name, path_keys=AVOID, older=(), **options):
+        super().__init__(name, **options)
         self.path_keys = path_keys
         self.has_earlier_daemons = bool(older)
         for each in older:
-            self.node(each).build = reference_build(*release)
+            self.node(each).build = reference_build()
 
     def write_configs(self):
         super().write_configs()
         for node in self.nodes:
-            if self.ring and knows_paths(node):
+            if self.ring:
                 with open(os.path.join(node.dir, "etc/diskhb/diskhb.toml"), "a", encoding="utf-8") as file:
                     file.write("\n[paths]\n" + self.path_keys)
 

@@ -5,13 +5,13 @@
 
 control: without diskhb. passive, active: without diskhb, but with a second network card in this mode of knet.
 Nms: each request to the volume takes this much longer, unless the volume is slow anyway.
-NODE: in a tuned row, these nodes run the diskhbd of version 0.2.0. If all do, avoid_faulty_network is off.
+NODE: in a tuned row, these nodes run the diskhbd of version 0.6.0.
 """
 import json
 import sys
 import time
 
-from fault_lab import AVOID, LAST_RELEASE, DefaultFaultLab, FaultLab, causes, path_changes
+from fault_lab import AVOID, DefaultFaultLab, FaultLab, causes, path_changes
 from meter import GrantWatch, Meter
 from rows import ROWS
 from scenario import BACKOFF_S, copy_logs, run
@@ -35,7 +35,7 @@ def lab_options(row, rival=None, older=()):
     # The quorum disk has its own volume: the rows are about faults of the ring.
     disk = {"timings": {"timeout": 5000, "sync_timeout": SYNC_TIMEOUT_MS[row.nodes]}}
     return {"kind": FaultLab, "nodes": row.nodes, "volume": row.volume, "slew": row.slew, "older": older,
-            "release": [LAST_RELEASE], "path_keys": AVOID * (len(older) < row.nodes),
+            "path_keys": AVOID,
             "quorum": disk if row.has_quorum_disk else None}
 
 
