@@ -111,7 +111,7 @@ link() { # NAME LINK KEY
 }
 connected() { [ "$(link "$1" "$2" connected)" = 1 ]; }
 votes() { on "$1" diskhb quorum status --json | jq -e '.vote.state == "yes" and .corosync.quorate' >/dev/null; }
-online() { [ "$(on n1 crm_mon -1 --output-as=xml | grep -c '<node name=.* online="true".* pending="false"')" = 2 ]; }
+online() { [ "$(on n1 crm_mon -1 --output-as=xml | grep -c '<node name=.* online="true".* pending="false"')" = "${cluster_size:-2}" ]; }
 alone() { ! connected n1 0 && ! connected n2 0 && connected n1 1 && connected n2 1; }
 ring_id() { on "$1" corosync-quorumtool -s | sed -n 's/^Ring ID: *//p'; }
 members() { on "$1" corosync-quorumtool -s | sed -n 's/^Nodes: *//p'; }

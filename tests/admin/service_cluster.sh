@@ -1,10 +1,18 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # shellcheck shell=bash
-# Two machines of containers.sh with Pacemaker, a virtual IP, a service and a fence device. Their switch
-# is also their gateway and their client. Sourced after shell_cluster.sh.
+# Machines of containers.sh, `cluster_size` or two, with Pacemaker, a virtual IP, a service and a fence device. Their
+# switch is also their gateway and their client. Sourced after shell_cluster.sh.
 # shellcheck disable=SC2154,SC2086  # folder, pid, init, loop: of the other files; the names of nodes are single words
 vip=192.0.2.100 plugs=0
 declare -A port=()
+read -ra machines < <(seq -s ' ' -f n%g "${cluster_size:-2}")
+
+each() { # FUNCTION ARGUMENT...: calls it for each machine
+    local machine
+    for machine in "${machines[@]}"; do
+        "$1" "$machine" "${@:2}" || return 1
+    done
+}
 
 must() { # as check, but a failure ends the test
     local former=$failures
@@ -14,7 +22,7 @@ must() { # as check, but a failure ends the test
 end() {
     local name
     for name in "${!init[@]}"; do
-        [ "$failures" = 0 ] || on "$name" journalctl --no-pager --output short-precise --lines 60 --unit diskhb-standby
+        [ "$failures" = 0 ] || on "$name" journalctl --no-pager --output short-precise --lines 60 --unit 'diskhb*'
     done
     end_if_failed
     finish
@@ -64,7 +72,6 @@ case $1 in
     monitor) [ -e /run/service ] || exit 7 ;;
     stop)
         date +%s%3N >/srv/stop-began
-        while [ -e /srv/stop-needs-network ] && ! grep -qx 1 /sys/class/net/eth0/carrier; do sleep 0.2; done
         rm -f /srv/runs /run/service
         ;;
 esac
@@ -77,19 +84,20 @@ case ${action:-metadata} in
         </parameters><actions><action name="off"/><action name="reboot"/><action name="monitor"/></actions></resource-agent>' ;;
     off | reboot)
         echo "$node" >>/srv/attempts
-        [ ! -e /srv/device-fails ] && touch "/srv/fence-$node" || exit 1
+        touch "/srv/fence-$node"
         while [ -e "/srv/fence-$node" ]; do sleep 0.05; done
         ;;
 esac
 END
 }
+node_entry() { printf 'node {;name: %s;nodeid: %s;ring0_addr: %s;};' "$1" "${1#n}" "$(address "$1")"; } # NAME
 add_configuration() { # NAME
     [ -e authkey ] || head -c 256 /dev/urandom >authkey
     install -m 400 authkey "$1/etc/corosync/" || return 1
     tr ';' '\n' >"$1/etc/corosync/corosync.conf" <<END
 totem {;version: 2;cluster_name: tide;transport: knet;crypto_cipher: aes256;crypto_hash: sha256;}
-nodelist {;node {;name: n1;nodeid: 1;ring0_addr: $(address n1);};node {;name: n2;nodeid: 2;ring0_addr: $(address n2);};}
-quorum {;provider: corosync_votequorum;two_node: 1;}
+nodelist {;$(each node_entry)}
+quorum {;provider: corosync_votequorum;$([ ${#machines[@]} != 2 ] || echo 'two_node: 1;')}
 logging {;to_syslog: yes;}
 END
     without_realtime "$1"
@@ -106,7 +114,7 @@ END
   <primitive id="service" class="ocf" provider="lab" type="service"><operations>
     <op id="s1" name="stop" interval="0s" timeout="300s"/></operations></primitive></group>
   <primitive id="fence" class="stonith" type="fence_lab"><instance_attributes id="f">
-    <nvpair id="f1" name="pcmk_host_list" value="n1 n2"/></instance_attributes></primitive>
+    <nvpair id="f1" name="pcmk_host_list" value="${machines[*]}"/></instance_attributes></primitive>
 </resources><constraints/>
 <rsc_defaults><meta_attributes id="d"><nvpair id="d1" name="resource-stickiness" value="100"/></meta_attributes></rsc_defaults>
 </configuration><status/></cib>
@@ -122,13 +130,13 @@ install_from() { # NAME FOLDER
         on "$1" sh -c 'apt-get install -y -qq --reinstall --allow-downgrades /root/*.deb' </dev/null
 }
 form_cluster() { # FOLDER: of the packages
-    must "two machines boot" both new_machine
-    must "they get the packages" both install_from "$1"
-    must "Pacemaker has both" eventually online
+    must "the machines boot" each new_machine
+    must "they get the packages" each install_from "$1"
+    must "Pacemaker has them all" eventually online
     must "and serves the client" eventually is_served
     on n1 pacemakerd --version | head -n 1
 }
-pacemakers() { echo "$(property n1 MainPID pacemaker) $(property n2 MainPID pacemaker)"; }
+pacemakers() { each property MainPID pacemaker | xargs; }
 change_version() { # NAME FOLDER
     local former
     former=$(pacemakers)
@@ -137,29 +145,31 @@ change_version() { # NAME FOLDER
 }
 
 # --- what the cluster does ----------------------------------------------------------------------------
-# Sets `here` to the node with the service, and `there` to the other one.
+# Sets `here` to the node with the service, and `there` to the next one.
 locate() {
-    here=n1 there=n2
-    [ -e n1/srv/runs ] || here=n2 there=n1
+    for here in "${machines[@]}"; do
+        [ ! -e $here/srv/runs ] || break
+    done
+    there=${machines[${here#n} % ${#machines[@]}]}
 }
 serves() { [ -e "$1/srv/runs" ] && in_switch ping -c 1 -W 1 $vip; } # NAME
-is_served() { serves n1 || serves n2; }
+is_served() { compgen -G "n?/srv/runs" && in_switch ping -c 1 -W 1 $vip; }
 standbys() { on n1 cibadmin --query --scope status | grep -c 'name="standby"'; }
 is_protected() { on "$1" diskhb status | tee said && grep -q '^protected: ' said; }
 has_vote() { on "$1" diskhb quorum status | tee said && grep -Eq 'vote +yes' said; }
 is_plain_and_whole() { online && is_served && on n1 crm_resource --wait --timeout 5s; } # without diskhb
 is_well() {
-    online && is_served && is "$(standbys)" 0 && on n1 crm_resource --wait --timeout 5s && both is_protected &&
-        [ "$(on n1 crm_mon -1 --output-as=xml | grep -c '<resource id="diskhb-ring".* role="Started"')" = 2 ]
+    online && is_served && is "$(standbys)" 0 && on n1 crm_resource --wait --timeout 5s && each is_protected &&
+        [ "$(on n1 crm_mon -1 --output-as=xml | grep -c '<resource id="diskhb-ring".* role="Started"')" = ${#machines[@]} ]
 }
 # What has lived for some seconds in our units, and in Pacemaker's beside its own daemons.
 our_processes() { # NAME
     on "$1" ps -e -o etimes=,unit:40=,comm= | awk '$1 >= 4 && $2 ~ /^(diskhb|pacemaker)/ && $3 !~ /^pacemaker/ { print $3 }' |
         LC_ALL=C sort | xargs
 }
-has_three_processes() { is "$(our_processes "$1")" "diskhb diskhb-standby diskhbd"; }
+has_three_processes() { is "$(our_processes "$1")" "diskhb diskhb-attribut diskhbd"; } # the kernel keeps 15 characters
 has_no_failed_unit() { is "$(on "$1" systemctl list-units --failed --plain --no-legend 'diskhb*' 'pacemaker*' 'corosync*')" ""; }
-attempts() { cat n[12]/srv/attempts 2>/dev/null | xargs; }
+attempts() { cat n?/srv/attempts 2>/dev/null | xargs; }
 # The longest time without an answer for the client since `began`, in milliseconds.
 outage() {
     { sed -n 's/^.\([0-9]*\)\.\(...\).*. 64 bytes.*/\1\2/p' pings && now; } |
@@ -167,11 +177,11 @@ outage() {
 }
 begin() {
     locate
-    rm -f n[12]/srv/{attempts,stop-began,stop-needs-network,device-fails}
+    rm -f n?/srv/{attempts,stop-began}
     began=$(now)
 }
 # Since `begin`, the service was not stopped, and nobody has tried to fence.
-is_undisturbed() { serves $here && is "$(cat n[12]/srv/stop-began 2>/dev/null)$(attempts)" ""; }
+is_undisturbed() { serves $here && is "$(cat n?/srv/stop-began 2>/dev/null)$(attempts)" ""; }
 
 # --- faults: each leaves the time without service in `outage_ms` ----------------------------------------
 set_cable() { in_switch ip link set "${port[$here]}" "$1"; } # up|down
@@ -182,37 +192,12 @@ expect_takeover() {
     outage_ms=$(outage)
     echo "        $(seconds "$outage_ms") without service"
 }
-pull_cable() {
-    begin
-    must "the cable of $here is pulled" set_cable down
-    expect_takeover
-    check_law "$here has stopped the service, and is not fenced" is "$(ls $here/srv/runs 2>/dev/null)$(attempts)" ""
-}
-repair_cable() {
-    must "the cable is plugged in" set_cable up
-    must "the standby ends, and the cluster is well" within 300 slowly is_well
-}
-hang_stop() {
-    begin
-    touch $here/srv/stop-needs-network
-    must "the cable of $here is pulled, and its stop needs the network" set_cable down
-    must "the stop begins" within 30 test -s $here/srv/stop-began
-}
 expect_request() { must "$there asks the device to fence $here" within 60 test -e $there/srv/fence-$here; }
 # Only the node with a network reaches the device.
 carry_out_request() {
     check_law "the service does not run there yet" test ! -e $there/srv/runs
     switch_off $here 2>/dev/null
-    rm -f $here/srv/{runs,stop-needs-network} n[12]/srv/fence-*
+    rm -f $here/srv/runs n?/srv/fence-*
     expect_takeover
     must "$here boots" switch_on $here
-}
-# Leaves the time from the begin of the stop to the request in `waited_ms`.
-expect_fencing() {
-    expect_request
-    waited_ms=$(($(now) - $(<$here/srv/stop-began)))
-    echo "        $(seconds $waited_ms) after the stop began"
-    carry_out_request
-    must "the cluster is well again" within 300 slowly is_well
-    check_law "that was the only fencing" is "$(attempts)" $here
 }
