@@ -138,7 +138,7 @@ class Story:
         self.lab.heal("all")
         wait_until(lambda: all(os.path.exists(self.first.holder.path(f"/run/hangs.{tool}")) for tool in tools), PATIENCE_S, "both tools to hang", 0.3)
         supervisor = self.first.log_text("/run/diskhb-attributes.pid").strip()
-        unit = self.first.run(["pgrep", "--session", supervisor, "--exact", "diskhb-attributes"]).stdout.split()[0]
+        unit = self.first.run(["pgrep", "--session", supervisor, "--full", f"^{systemd.ATTRIBUTES}"]).stdout.split()[0]
         # The loop sleeps for 0.4 s at most, and a wait for a tool would be one sleep.
         switches = []
         for _ in range(6):

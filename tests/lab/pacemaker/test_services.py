@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What must not move a service, as installed, and what the status says.
+"""What must not move a service, as installed, and what is cleaned up after an outage.
 
     test_services.py 2|3
     test_services.py 2 odd        an interface is taken down; a preferred node boots without its network
     test_services.py 2 bounce     an interface is down only briefly, without a monitor of the address and with one
-    test_services.py 2 standby    who may begin and end a standby, and what may crash during it
-    test_services.py 3 owner      what an administrator may do during a standby
+    test_services.py 2 crash      each process is killed during an outage, in which a start has failed
     test_services.py 2 removal    diskhb is removed while a node still counts as cut off
 """
 import os
@@ -34,36 +33,40 @@ def agent_files(node):
     return [name for name in os.listdir(node.holder.path("/run/resource-agents")) if name.startswith("diskhb")]
 
 
-def prefer_active(lab):
-    """Without this preference, the service would not return even if the standby ended too soon."""
+def prefer_active(lab, services="close"):
+    """With "stay", the ring carries a node without network for as long as the test needs."""
     lab.create("constraints", f'<rsc_location id="home" rsc="{RESOURCE}" node="{lab.active().name}" score="50"/>')
-    lab.set_up(options=["--standby"])
-    wait_status(lab.active(), "^protected")
+    lab.set_up()
+    for node in lab.nodes:
+        node.run(["sh", "-ec", f"""sed -i 's/^services = .*/services = "{services}"/' /etc/diskhb/diskhb.toml; systemctl reload diskhbd"""])
+    wait_status(lab.active(), "^protected" if services == "close" else "^protected|^degraded")
     settle(lab)
     return lab.active(), lab.passive()
 
 
-def expect(lab, report, moves, what):
+def expect(lab, report, moves, what, fenced=()):
     report.step(what)
-    report.check(len(lab.places) == 1 + moves and not lab.fenced, f"{what}: the address was on {lab.places}; fenced: {lab.fenced}")
+    report.check(len(lab.places) == 1 + moves and lab.fenced == list(fenced), f"{what}: the address was on {lab.places}; fenced: {lab.fenced}")
 
 
 def odd(lab, report):
     first, second = prefer_active(lab)
     first.run(["ip", "link", "set", "eth0", "down"])
-    wait_until(lambda: lab.active() is second and lab.is_served(), 30, "the address to be on the other node alone")
+    wait_until(lambda: lab.active() is second and lab.is_served() and lab.fenced, 60, "the address to be on the other node alone")
     lab.drop(first.name, "")
     first.run(["ip", "link", "set", "eth0", "up"])
-    expect(lab, report, 1, "an interface that is taken down")
-    first.end_process("pacemakerd", timeout_s=60)
-    lab.shut_down(first)
+    expect(lab, report, 1, "an interface that is taken down", [first.name])
     lab.boot(first)
     lab.pacemaker.start_on(first)
     time.sleep(25)
     report.check(not first.is_quorate() and lab.is_served(), f"{first.name} has joined without its network")
-    expect(lab, report, 1, "a boot behind a dead port")
+    expect(lab, report, 1, "a boot behind a dead port", [first.name])
     lab.stop_dropping()
     lab.wait_whole(60)
+
+
+def failed_starts(lab, resource):
+    return sum(name.startswith(f"{resource}_start") for name, _ in lab.pacemaker.failures())
 
 
 def set_monitor(node, interval):
@@ -77,13 +80,10 @@ def bounce(lab, report):
         wait()
         home.run(["sh", "-ec", f"ip link set eth0 up; ip route add default via {lab.gateway}"])
 
-    def failed_starts(resource):
-        return sum(name.startswith(f"{resource}_start") for name, _ in lab.pacemaker.failures())
-
     def has_address(node):
         return lab.address in node.run(["ip", "-brief", "address"]).stdout
 
-    home, other = prefer_active(lab)
+    home, other = prefer_active(lab, "stay")
     set_monitor(home, "1h")
     take_down(lambda: time.sleep(2))
     time.sleep(WAIT_S)
@@ -93,98 +93,45 @@ def bounce(lab, report):
     take_down(lambda: wait_until(lambda: has_address(other), 30, "the failed monitor to move the address"))
     wait_until(lambda: has_address(home) and lab.active() is home and lab.is_served(), 90, "the failed start to be forgotten", 1)
     expect(lab, report, 2, "an outage with a monitor")
-    time.sleep(WAIT_S + 2)  # until then, diskhb-standby blames the outage for a failed start
-    lab.create("resources", NEEDS_FOLDER.replace("late", "early"))
-    wait_until(lambda: failed_starts("early") == 2, 30, "two failed starts", 1)
-    time.sleep(4)
-    lab.cut(home.name)
-    wait_until(lambda: lab.active() is other, 60, "the standby")
-    lab.create("resources", NEEDS_FOLDER)
-    wait_until(lambda: failed_starts("late") == 1, 30, "a failed start", 1)
-    for node in lab.nodes:
-        node.run(["mkdir", "/run/early", "/run/late"])
-    lab.heal()
-    wait_until(lambda: lab.pacemaker.where("late") == [other.name], 25, "the failed start of the outage to be forgotten", 1)
-    time.sleep(WAIT_S + 2)
-    report.check(failed_starts("early") == 2, "a failure from before the outage was cleaned up")
 
 
 def crash_all(lab, nodes):
     for node in nodes:
         for _ in range(2):
-            os.kill(*systemd.standby_pids(lab, node), signal.SIGKILL)
+            os.kill(*systemd.attributes_pids(lab, node), signal.SIGKILL)
             time.sleep(1)
-            wait_until(lambda node=node: systemd.standby_pids(lab, node), 20, "a new process of the unit", 0.5)
+            wait_until(lambda node=node: systemd.attributes_pids(lab, node), 20, "a new process of the unit", 0.5)
         lab.kill(node, "watch --serve|sbin/diskhbd")
         wait_until(lambda node=node: "diskhbd.sock" not in node.run(["ss", "-Hlx"]).stdout, 10, "its last thread, as systemd does")
         node.run(["sh", "-c", "rm /run/diskhbd.pid /run/diskhb-watch.pid; systemctl start diskhbd diskhb-watch"])
         time.sleep(4)
 
 
-def standby(lab, report):
-    home, other = prefer_active(lab)
-
-    def wait_for(standbys, where):
-        wait_until(lambda: lab.standbys() == standbys and lab.active() is where, 90, f"{standbys}, and the address on {where.name}", 1)
-
-    other.run(["crm_attribute", "-l", "reboot", "-n", "standby", "-v", "on"])
+def crash(lab, report):
+    home, _ = prefer_active(lab, "stay")
+    lab.create("resources", NEEDS_FOLDER.replace("late", "early"))
+    wait_until(lambda: failed_starts(lab, "early") == 2, 30, "two failed starts", 1)
+    time.sleep(4)
     lab.cut(home.name)
-    time.sleep(2 * WAIT_S)
-    wait_for({other.name: "on"}, home)
-    other.run(["sh", "-ec", "crm_attribute -n maintenance-mode -v true; crm_attribute -l reboot -n standby -D"])
-    time.sleep(WAIT_S + 2)
-    wait_for({}, home)
-    expect(lab, report, 0, "a cut beside a standby, and in maintenance-mode")
-    other.run(["crm_attribute", "-n", "maintenance-mode", "-D"])
-    wait_for({home.name: "Y"}, other)
+    wait_until(lambda: lab.pacemaker.attributes("diskhb-verdict").get(home.name) == "network-lost", 60, "the outage", 1)
+    lab.create("resources", NEEDS_FOLDER)
+    wait_until(lambda: failed_starts(lab, "late") == 2, 30, "two failed starts in the outage", 1)
+    time.sleep(4)  # a process without a memory would take them for older ones
     crash_all(lab, lab.nodes)
-    expect(lab, report, 1, "kill -9 of each process")
+    expect(lab, report, 0, "kill -9 of each process")
     wait_until(lambda: lab.pacemaker.attributes("diskhb-verdict").get(home.name) == "network-lost", 15, "the attributes to go on", 1)
-    home.run(["systemctl", "stop", "diskhb-standby"])
+    for node in lab.nodes:
+        node.run(["mkdir", "/run/early", "/run/late"])
     lab.heal()
-    wait_for({}, home)
-    expect(lab, report, 2, "the other node has ended the standby")
-    wait_status(home, "nothing would put this node into standby")
-    home.run(["systemctl", "start", "diskhb-standby"])
-    wait_status(home, "^protected")
-    lab.cut(home.name)
-    wait_for({home.name: "Y"}, other)
-    lab.heal()  # the fence device needs the network
-    lab.pacemaker.any_node = lambda: home
-    lab.switch_off(other)
-    began = time.time()
-    wait_for({}, home)
-    report.expect_within("after the better node's death, the address is back", (time.time() - began) * 1000, 12000)
-    report.check(lab.fenced == [other.name], f"fenced: {lab.fenced}")
-
-
-def owner(lab, report):
-    home, other = prefer_active(lab)
-    lab.pacemaker.any_node = lambda: other
-    lab.cut(home.name)
-    wait_until(lambda: lab.active() not in (home, None), 40, "the address to move")
-    home.end_process("pacemakerd", timeout_s=60)
-    lab.pacemaker.start_on(home)
-    time.sleep(2 * WAIT_S)
-    expect(lab, report, 1, "a restart of Pacemaker on the cut node")
-    other.run(["crm_attribute", "-t", "rsc_defaults", "-n", "resource-stickiness", "-v", "100"])
-    other.run(["crm", "node", "online", home.name])
-    wait_until(lambda: lab.standbys() == {home.name: "Y"}, 20, "the standby to be back", 1)
-    other.run(["crm", "node", "standby", home.name, "reboot"])
-    lab.heal()
-    time.sleep(WAIT_S)
-    idle = next(node for node in lab.nodes if node not in (home, lab.active()))
-    lab.cut(idle.name)
-    wait_until(lambda: lab.standbys() == {home.name: "on", idle.name: "Y"}, 60, "the standby of crmsh beside ours", 1)
-    idle.run(["sh", "-ec", """sed -i 's/"auto"/"stay"/' /etc/diskhb/diskhb.toml; systemctl reload diskhbd"""])
-    wait_until(lambda: lab.standbys() == {home.name: "on"}, 20, "only ours to end", 1)
-    expect(lab, report, 1, "the commands of crmsh")
+    wait_until(lambda: lab.pacemaker.where("late"), 40, "the failed start of the outage to be forgotten", 1)
+    time.sleep(WAIT_S + 2)
+    report.check(failed_starts(lab, "early") == 2, "a failure from before the outage was cleaned up")
+    expect(lab, report, 0, "the repair")
 
 
 def removal(lab, report):
-    home, _ = prefer_active(lab)
+    home, _ = prefer_active(lab, "stay")
     lab.cut(home.name)
-    wait_until(lambda: lab.standbys() and lab.active() is not home, 40, "the standby")
     wait_until(lambda: lab.pacemaker.attributes("diskhb-cut-off")[home.name] == "1", 40, "the mark", 0.5)
     lab.heal()
     wait_until(lambda: diskhb(home, "setup", "--remove").returncode == 0, 20, "the removal to be safe", 1)
@@ -192,11 +139,10 @@ def removal(lab, report):
     for node in lab.nodes:
         done = diskhb(node, "setup", "--remove", "--apply")
         report.check(done.returncode == 0, done.stdout + done.stderr)
-    wait_until(lambda: not lab.standbys(), 20, "the standby to end", 1)
     wait_until(lambda: "1" not in lab.pacemaker.attributes("diskhb-cut-off").values(), 90, "the mark to go", 1)
     wait_until(lambda: not agent_files(home), 60, "the agent's files to go", 1)
     report.check(not any("diskhb/ring" in line for line in lab.processes(home).values()), "the agent has left a process")
-    expect(lab, report, 2, "the removal")
+    expect(lab, report, 0, "the removal")
 
 
 def disturb(lab, report, home):
@@ -209,11 +155,6 @@ def disturb(lab, report, home):
     time.sleep(6)
     expect(lab, report, 0, "the set-up, a drill, restarts and a short outage")
     if len(lab.nodes) == 2:
-        lab.cut("n1|n2")
-        wait_status(home, "cannot tell whose network has failed")
-        time.sleep(WAIT_S)
-        lab.heal()
-        expect(lab, report, 0, "equal evidence")
         return
     lab.lose(home.name, 5)
     wait_status(home, r"loses packets between [^;]*\(\d+ %\)", 60)
@@ -231,31 +172,19 @@ def disturb(lab, report, home):
 
 def body(lab, report):
     lab.active().start_process("echo", [ECHO_STREAM])
-    home, other = prefer_active(lab)
+    home, _ = prefer_active(lab)
     connection = lab.hub_popen([ECHO_STREAM, lab.address])
     disturb(lab, report, home)
     report.check(connection.poll() is None, "the client's connection has broken")
-    for down_s in (WAIT_S, 5, 5):
-        lab.heal()
-        time.sleep(3)
-        lab.cut(home.name)
-        time.sleep(down_s)
-    wait_status(home, f"{home.name} has no carrier")
-    expect(lab, report, 1, "a flapping port")
-    for node in (home, other):
-        restart_daemons(node)
-    expect(lab, report, 1, "restarts during the standby")
-    lab.heal()
-    wait_until(lambda: lab.active() is home, 120, "the service to return")
     wait_status(home, "^protected", 150)
     for node in lab.nodes:
         done = diskhb(node, "setup", "--remove", "--apply")
         report.check(done.returncode == 0, done.stdout + done.stderr)
     report.check("diskhb" not in home.run(["cibadmin", "--query", "--scope", "constraints"]).stdout, "a rule is left")
-    wait_until(lambda: not os.path.exists(home.holder.path("/run/diskhb-standby")), 10, "the unit to end")
+    wait_until(lambda: not os.path.exists(home.holder.path("/run/diskhb-attributes")), 10, "the unit to end")
     report.check(not agent_files(home), f"the agent has left {agent_files(home)}")
-    expect(lab, report, 2, "the removal")
+    expect(lab, report, 0, "the removal")
 
 
-run("_".join(["services", *sys.argv[1:]]), {"odd": odd, "bounce": bounce, "standby": standby, "owner": owner, "removal": removal}.get(sys.argv[-1], body),
+run("_".join(["services", *sys.argv[1:]]), {"odd": odd, "bounce": bounce, "crash": crash, "removal": removal}.get(sys.argv[-1], body),
     kind=ServiceLab, nodes=int(sys.argv[1]))
