@@ -9,7 +9,6 @@ from procedure import TIE_BREAKER, setup_words
 from process_events import restart_units
 from stage import DISKHB, until
 from story import after_set_up
-from story_lab import REFERENCE
 from volume_sets import write_volumes
 
 KERNEL = "nft list tables | grep -vx 'table inet hardened'; ip -o link | grep -o 'dhb[0-9a-z]*'; for v in -4 -6; do ip $v rule | grep -v 'lookup \\(local\\|main\\|default\\)$'; ip $v route show table all proto 216; done"
@@ -35,13 +34,9 @@ def reloading(stage):
     return stage.fault("knet", stage.hosts, "down")
 
 
-def can_use_new_commands(stage):
-    return not stage.lab.is_control and stage.lab.daemons != REFERENCE
-
-
 async def set_up(stage, _):
     lab = stage.lab
-    if lab.shape["rings"] or not can_use_new_commands(stage):
+    if lab.shape["rings"] or stage.lab.is_control:
         return False
     options = ["--quorum"] * bool(lab.cluster["disk"]) + ["--no-peers"] * (not lab.cluster["peers"])
     tuned = ["setup", "--volume", LUN, *options, "--seconds", "0", "--local", "--apply"]
@@ -58,7 +53,7 @@ async def set_up(stage, _):
 
 async def removal(stage, _):
     lab = stage.lab
-    if not lab.shape["rings"] or not can_use_new_commands(stage):
+    if not lab.shape["rings"] or stage.lab.is_control:
         return False
     with reloading(stage):
         await on_each_node(stage, "setup", "--remove", *["--keep-timers"] * (not lab.cluster["bare"]), "--local", "--apply")
@@ -76,7 +71,7 @@ async def removal(stage, _):
 async def maintenance(stage, scene):
     """It ends after the next repair of everything else."""
     nodes = [host.node for host in stage.hosts_of(scene)]
-    if not stage.lab.shape["rings"] or not can_use_new_commands(stage):
+    if not stage.lab.shape["rings"] or stage.lab.is_control:
         return False
     with stage.fault("volume", scene["nodes"], "down", stage.lab.volumes):
         await asyncio.gather(*(must(stage, node, "maintenance", "on") for node in nodes))
@@ -88,7 +83,7 @@ async def maintenance(stage, scene):
 async def drill(stage, scene):
     """Faults may strike meanwhile. The drill is no fault: it must give the network back in time."""
     node = stage.hosts[scene["nodes"][0]].node
-    if not stage.lab.shape["rings"] or not can_use_new_commands(stage):
+    if not stage.lab.shape["rings"] or stage.lab.is_control:
         return False
     with reloading(stage):
         drilling = asyncio.create_task(stage.diskhb(node, "drill", "--seconds", "4", "--settle", "3", *["--all"] * (len(scene["nodes"]) > 1)))

@@ -16,7 +16,6 @@ from fault_lab import build_reference, reference_build
 from scenario import LOGS
 from story import KINDS, describe, draw
 from story_file import story_of
-from story_lab import REFERENCE
 from trial import BROKEN, OVERLOADED, PASSED, VIOLATED, Trials, is_breach, unexplained
 
 # Clusters need the processors most while they start.
@@ -30,7 +29,7 @@ def add_arguments(parser):
     group.add_argument("--minutes", type=float, metavar="N", help="begin no scenario after this time")
     group.add_argument("--replay", type=pathlib.Path, metavar="DIR", help="play the story of a failure's folder, or a story's file, again")
     group.add_argument("--shrink", action="store_true", help="drop events of a story that fails while it still fails")
-    group.add_argument("--daemons", default="", metavar="BUILD", help=f"test the programs in BUILD/bin, or those of {REFERENCE}, without its known faults as an excuse")
+    group.add_argument("--daemons", default="", metavar="BUILD", help="test the programs in BUILD/bin")
 
 
 def is_wanted(arguments):
@@ -44,15 +43,14 @@ def stories_of(parser, arguments):
     for name in ("scenarios", "minutes"):
         if (value := getattr(arguments, name)) is not None and not value > 0:
             parser.error(f"--{name} {value:g} runs nothing; use more than 0")
-    if arguments.daemons not in ("", REFERENCE):
+    if arguments.daemons:
         arguments.daemons = os.path.abspath(arguments.daemons)
         if not os.access(os.path.join(arguments.daemons, "bin/diskhbd"), os.X_OK):
-            parser.error(f"--daemons {arguments.daemons} has no bin/diskhbd; name a build folder, or {REFERENCE}")
+            parser.error(f"--daemons {arguments.daemons} has no bin/diskhbd; name a build folder")
     count = arguments.scenarios or (None if arguments.minutes and not arguments.list else 1)
     if not arguments.replay:
         first = random.randrange(10 ** 6, 10 ** 9) if arguments.seed is None else arguments.seed
-        # That release has no set-up by one command.
-        return (draw(seed, arguments.daemons == REFERENCE) for seed in itertools.islice(itertools.count(first), count))
+        return map(draw, itertools.islice(itertools.count(first), count))
     if arguments.seed is not None:
         parser.error("--replay and --seed both name a story; use one of them")
     path = arguments.replay / "story.json" if arguments.replay.is_dir() else arguments.replay
@@ -94,8 +92,8 @@ def jobs_of(*stories):
     return sum(1 + story["cluster"]["heavy"] for story in stories)
 
 
-def lacks_programs(story, daemons):
-    return bool(story["cluster"]["old"] or daemons == REFERENCE) and not reference_build()
+def lacks_programs(story):
+    return bool(story["cluster"]["old"]) and not reference_build()
 
 
 def play_all(trials, stories, jobs, minutes=None):
@@ -106,10 +104,10 @@ def play_all(trials, stories, jobs, minutes=None):
             story, may_build = next(stories, None), True
             while True:
                 begins = story and time.monotonic() < deadline and (not running or jobs_of(story, *running.values()) <= jobs)
-                if begins and may_build and lacks_programs(story, trials.daemons):
+                if begins and may_build and lacks_programs(story):
                     begins = not running  # a build would starve them
                     if begins:
-                        say(f"seed {story['seed']} needs the programs of {REFERENCE}; building them once, which takes some minutes")
+                        say(f"seed {story['seed']} needs the programs of the release; building them once, which takes some minutes")
                         began, may_build = time.monotonic(), False
                         build_reference()
                         deadline += time.monotonic() - began

@@ -25,7 +25,7 @@ from record import OPEN
 from sandbox import LabError, marked_pids
 from stage import Scene, Stage, supervise
 from story import PLANNED
-from story_lab import REFERENCE, StoryLab
+from story_lab import StoryLab
 
 EVENTS = {**network_events.EVENTS, **volume_events.EVENTS, **process_events.EVENTS, **admin_events.EVENTS}
 LOOK_S = 0.5
@@ -87,7 +87,7 @@ class Player:
     def askable(self):
         """The nodes on which `diskhb status` of the build under test can be asked."""
         lab = self.stage.lab
-        return [node for node in lab.members() if lab.shape["rings"] and node.id not in lab.shape["old"] and lab.daemons != REFERENCE
+        return [node for node in lab.members() if lab.shape["rings"] and node.id not in lab.shape["old"]
                 and not self.stage.hosts[node.id].units["corosync"].fault]
 
     async def wait_for(self, judge, least_s, most_s):
@@ -119,7 +119,7 @@ class Player:
         for node in self.askable():
             if not found:
                 shown[node.id] = await self.stage.status(node)
-                found += rules.protected(node.id, shown[node.id], any(each.id in self.stage.lab.shape["old"] for each in self.stage.lab.members()))
+                found += rules.protected(node.id, shown[node.id])
         return found
 
     async def repair(self):

@@ -27,8 +27,6 @@ LIMITS = {
     "faulty network": "limits.md: without avoid_faulty_network and a good ring, Corosync uses a network that half works",
     "unsteady ring": "limits.md: a ring that has stalled again stands back for four times as long",
     "back-off": "limits.md: knet notices a failure late within ten seconds after a link went down or began",
-    "c227ce85: ring": "limits.md: beside such a node, a partial or unsteady ring does not stand back",
-    "c227ce85: vote": "quorum-disk.md: beside such a node a majority may lack the vote when another node dies, cannot write, or has a Corosync that hangs",
 }
 BACKOFF_S = 10
 LINK_UP_S = 5  # knet takes a repaired ring up after three pongs
@@ -253,7 +251,7 @@ def stale_quorum(record):
             facts = Facts(record, begin - steady_s(record), end)
             # Whatever has happened, Corosync waits for the device no longer than this.
             is_waiting = facts.shape["disk"] and excess_s <= record["recovery_s"]
-            if excess_s > STALE_SYNC_S and not limit("c227ce85: vote", is_waiting and node in facts.shape["old"]):
+            if excess_s > STALE_SYNC_S:
                 acts = those({NO_DAEMON: facts.of("diskhb-quorumd", node), SLOW: facts.is_slow("disk"),
                               PARTIAL: any(map(facts.is_partial, facts.sides())), FAULTY: facts.uses_faulty_network()})
                 text = f"n{node} stays quorate for {end - begin:.1f} s beside n{other}, {syncing_s:.1f} s of it in a sync phase"
@@ -316,10 +314,10 @@ def lost_quorum(record):
         facts = Facts(record, began - stated_s(record), state["at"])
         if facts.is_majority(state["members"]) or facts.is_one_enough() and not has_lost_a_tie(record, node, state["at"]):
             acts = ()
-            is_excused = is_priced_loss(facts, node) or limit("c227ce85: vote", facts.shape["old"] and facts.shape["disk"] and facts.faults)
+            is_excused = is_priced_loss(facts, node)
         elif Facts(record, began - 2 * steady_s(record), state["at"]).is_in_sound_majority(node):
             acts = those({FAULTY: facts.uses_faulty_network()})
-            is_excused = limit("no relay", any(map(facts.is_partial, facts.sides()))) or may_lack_ring(facts)
+            is_excused = limit("no relay", any(map(facts.is_partial, facts.sides())))
         else:
             continue
         if not is_excused:
@@ -334,17 +332,6 @@ def without_quorum(record):
                 yield int(node), state["at"], until
 
 
-def may_lack_ring(facts):
-    pairs = list(combinations(facts.live, 2))
-    return limit("c227ce85: ring", facts.shape["old"] and any(facts.network(*pair) != "ok" for pair in pairs)
-                 and not all(facts.is_joined(*pair) for pair in pairs))
-
-
-def may_lack_vote(facts):
-    hangs = any(fault["how"] == "frozen" for node in facts.nodes for fault in facts.of("corosync", node))
-    return limit("c227ce85: vote", facts.shape["old"] and (hangs or not all(map(facts.can_vote, facts.live))))
-
-
 def majority_runs(facts, side):
     """The healthy majority of one side of the network is quorate, in a steady membership."""
     # Whether Corosync alone copes with a network that half works, only the control can tell.
@@ -356,7 +343,7 @@ def majority_runs(facts, side):
         if not facts.is_steady(node) and not is_one_of_two:
             acts = those({FAULTY: facts.uses_faulty_network(), SLOW: facts.is_slow("rings", "disk")})
             yield Violation(NEVER_WORSE, f"n{node} has no steady membership that delivers messages", STANDSTILL, (node,), acts=acts)
-        elif not facts.is_quorate(node) and not (needs_disk and may_lack_vote(facts)):
+        elif not facts.is_quorate(node):
             is_priced = (limit("no volume, no vote", not facts.can_vote(node)) or limit("wait_for_all", facts.waits_for_all(node))
                          or limit("ran last", facts.lacks_heir(members)))
             if not (is_priced and needs_disk and facts.is_trade()):
@@ -365,7 +352,7 @@ def majority_runs(facts, side):
 
 def one_goes_on(facts, is_clean):
     """With a quorum disk, some node is quorate: one of two as with two_node, and the last that can vote."""
-    if not facts.shape["disk"] or may_lack_vote(facts) or any(map(facts.is_quorate, facts.live)):
+    if not facts.shape["disk"] or any(map(facts.is_quorate, facts.live)):
         return
     able = [node for node in facts.live if facts.can_vote(node) and not limit("ran last", facts.lacks_heir(facts.states(node)[-1]["members"]))]
     have_met = [node for node in facts.live if facts.is_one_enough() and facts.record["has_met"][str(node)]]
@@ -380,8 +367,6 @@ def one_goes_on(facts, is_clean):
 
 def never_worse(facts):
     """The nodes that would be quorate without diskhb are quorate, in a steady membership."""
-    if may_lack_ring(facts):
-        return
     for side in facts.sides():
         if not limit("no relay", facts.is_partial(side)):
             yield from majority_runs(facts, side)
@@ -457,10 +442,8 @@ def whole(record, now):
             yield Violation(RECOVERY, f"{fault['part']} of n{fault['nodes'][0]} is {fault['how']}")
 
 
-def protected(asked, shown, has_old=False):
-    """The watch of c227ce85 cannot check its node, and the status must say so."""
-    is_unchecked = shown["verdict"] == "unknown" and "not checked" in shown["headline"]
-    if not (is_unchecked if has_old else shown["verdict"] == "protected"):
+def protected(asked, shown):
+    if shown["verdict"] != "protected":
         yield Violation(RECOVERY, f"n{asked} says: {shown['headline']}")
 
 

@@ -40,8 +40,8 @@ def draw_cluster(dice):
                "sealed": dice.random() < 0.4, "peers": dice.random() < 0.5, "avoid": dice.random() < 0.7,
                "heavy": dice.random() < 0.2, "old": [], "bare": False, "installed": False}
     sort = dice.random()
-    if sort < 0.2:  # c227ce85 refuses sealed volumes and [paths]
-        cluster.update(old=sorted(dice.sample(range(1, nodes + 1), dice.randint(1, nodes - 1))), sealed=False, avoid=False)
+    if sort < 0.2:
+        cluster.update(old=sorted(dice.sample(range(1, nodes + 1), dice.randint(1, nodes - 1))))
     elif sort < 0.3:
         cluster.update(after_set_up(cluster), bare=True, avoid=True)
     return cluster
@@ -128,7 +128,7 @@ def draw(seed, is_tuned=False):
     count = min(dice.randint(EVENTS_MIN, EVENTS_MAX) for _ in range(2))  # long stories cost more than they find
     acts = -(-count // EVENTS_IN_ACT)
     events = [{"kind": "set-up", "act": 0}] * cluster["bare"] + draw_planned(dice, cluster, acts)
-    if dice.random() < 0.15 and not cluster["old"]:  # CHANGELOG.md forbids it beside c227ce85
+    if dice.random() < 0.15:
         events.append({"kind": "slew", "act": 0, "at": 0, "seconds": 0, "nodes": [dice.randint(1, cluster["nodes"])], "sign": dice.choice((1, -1))})
     events += [{"kind": "upgrade", "act": dice.randrange(acts), "at": round(dice.uniform(0, 4), 1), "seconds": 0, "nodes": [node]}
                for node in cluster["old"][:2] if dice.random() < 0.6]

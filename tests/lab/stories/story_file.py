@@ -58,10 +58,9 @@ def story_of(text):
     story = json.loads(text)
     require("the file", {"story": story}, {"story": TABLE})
     require("the story", {"rests": {}, **story}, {**STORY, "rests": RESTS})
-    story["cluster"].setdefault("installed", False)  # files of 0.2.0 lack it
-    require("the cluster", story["cluster"], CLUSTER)
     if unknown := sorted(story["cluster"].keys() - CLUSTER.keys()):
         raise ValueError(f"the cluster has no member '{unknown[0]}'; it has {', '.join(CLUSTER)}")
+    require("the cluster", story["cluster"], CLUSTER)
     if story["cluster"]["installed"]:
         require("the first event of an installed cluster", story["events"][0], {"kind": one_of("set-up")})
         require("an installed cluster", story["cluster"], {"bare": one_of(True), "old": one_of([])})

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The lab for the cluster of a story: its networks, volumes, programs and files. stage.py starts the daemons."""
-import glob
+import json
 import os
 
 import config
-from fault_lab import AVOID, reference_build, slew_clock
+from fault_lab import reference_build, slew_clock
 from hardened import harden
 from installed import LUN_BYTES
 from lab import Lab
@@ -13,15 +13,14 @@ from sandbox import LabError
 from story import SLOW
 from volume import Volume
 
-# For tuned clusters: the timers that `diskhb setup` of version 0.2.0 wrote.
+# For tuned clusters.
 TIMERS = {"token": 3000, "link0_ping_interval": 200, "link0_ping_timeout": 800}
 RING_PING = (500, 2000)
 DEVICE = {"timeout": 4000, "sync_timeout": 21000}  # the ample value (timeouts.md)
-REFERENCE = "c227ce85"
 
 
 class StoryLab(Lab):
-    """`shape` is the cluster as it is now. `daemons`: the build under test, or REFERENCE; by default the lab's.
+    """`shape` is the cluster as it is now. `daemons`: the build under test; by default the lab's. The nodes in `old` have the release.
     A control has neither ring nor quorum disk."""
 
     def __init__(self, story, directory, is_control=False, daemons=""):
@@ -29,14 +28,13 @@ class StoryLab(Lab):
         self.is_hardened = story["seed"] % 4 >= 2
         self.events = story["events"]
         self.is_control, self.daemons = is_control, daemons
-        is_reference = daemons == REFERENCE
         has_diskhb = not (is_control or cluster["bare"])
         self.shape = {"nodes": list(range(1, cluster["nodes"] + 1)), "networks": cluster["networks"], "mode": cluster["mode"],
                       "rings": cluster["rings"] * has_diskhb, "disk": cluster["disk"] * has_diskhb,
-                      "avoid": cluster["avoid"] and has_diskhb and not is_reference, "old": [] if is_control or is_reference else cluster["old"]}
+                      "avoid": cluster["avoid"] and has_diskhb, "old": [] if is_control else cluster["old"]}
         self.shape["needs_both"] = cluster["installed"] and bool(cluster["disk"])  # without diskhb, if there are two nodes
         self.shape["two_node"] = cluster["nodes"] == 2 and not self.shape["disk"] and not self.shape["needs_both"]
-        self.is_sealed = cluster["sealed"] and not is_reference
+        self.is_sealed = cluster["sealed"]
         # `diskhb setup` seals a volume if Corosync has a key.
         super().__init__(nodes=cluster["nodes"] + self.has("new-node"), ring=False, directory=directory, encrypted=cluster["sealed"] or not self.has("set-up"),
                          timers=TIMERS)
@@ -95,22 +93,13 @@ class StoryLab(Lab):
         self.format_volume(volume, ["--ring-size", "1M", *["--key", key] * os.path.exists(key)])
 
     def _choose_programs(self):
+        release = self.shape["old"] and reference_build()
+        if self.shape["old"] and not release:
+            raise LabError("the programs of the release are not in the cache; tests/lab/ring/upgrade_build builds them")
         for node in self.nodes:
-            node.build = self.daemons
-        for node in [node for node in self.nodes if node.id in self.shape["old"] or self.daemons == REFERENCE]:
-            node.build = os.path.join(self.dir, "reference/usr")
-            if not os.path.exists(node.build):
-                self._unpack_reference(node.build)
+            node.build = release if node.id in self.shape["old"] else self.daemons
         for event in [event for event in self.events if event["kind"] == "slew"]:
             slew_clock(self, self.node(str(event["nodes"][0])), event["sign"])
-
-    def _unpack_reference(self, folder):
-        if not (cache := reference_build()):
-            raise LabError(f"the programs of {REFERENCE} are not in the cache; tests/lab/ring/upgrade_build builds them")
-        self.hub_run(["dpkg-deb", "-x", *glob.glob(os.path.join(cache, "packages/diskhb_*.deb")), os.path.dirname(folder)])
-        os.makedirs(os.path.join(folder, "bin"), exist_ok=True)
-        for path in glob.glob(os.path.join(folder, "sbin/*")):
-            os.symlink(path, os.path.join(folder, "bin", os.path.basename(path)))
 
     def corosync_conf(self):
         shape = self.shape
@@ -133,11 +122,11 @@ class StoryLab(Lab):
         shape, text = self.shape, config.diskhb_toml(None)
         for index, name in enumerate(shape["rings"]):
             text += f'\n[[ring]]\ninterface = "dhb{index}"\nlink = {shape["networks"] + index}\nvolume = "{self.volumes[name].path(node)}"\n'
-            text += "peers = true\n" * (self.cluster["peers"] and index == 0)
+            text += f"peers = {json.dumps(self.cluster['peers'] and index == 0)}\n"
         if shape["disk"]:
             paths = ", ".join(f'"{self.volumes[name].path(node)}"' for name in shape["disk"])
             text += f'\n[quorum]\nmode = "{shape["mode"]}"\nvolumes = [{paths}]\n'
-        return text + ("\n[paths]\n" + AVOID) * shape["avoid"]
+        return text + f"\n[paths]\navoid_faulty_network = {json.dumps(bool(shape['avoid']))}\n"
 
     def write_configs(self):
         for node in self.members():

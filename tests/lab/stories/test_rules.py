@@ -38,10 +38,10 @@ class Rules(unittest.TestCase):
     def test_a_second_cut_may_be_noticed_late_but_the_node_returns(self):
         self.check([rules.BETTER], [], [fault("network", 1, name=0, since=94, until=96), CUT], APART)
 
-    def test_a_majority_must_be_steady_unless_a_node_is_old(self):
+    def test_a_majority_must_be_steady(self):
         restless = {**APART, 2: [state(107, [2, 3]), state(NOW - 2, [2, 3], ring="next")]}
         self.check([rules.NEVER_WORSE], [], [CUT, NO_RING], restless)
-        self.check([], [], [CUT, NO_RING], restless, old=[1])
+        self.check([rules.NEVER_WORSE], [], [CUT, NO_RING], restless, old=[1])
 
     def test_a_membership_without_messages_is_not_steady(self):
         self.assertIn(rules.NEVER_WORSE, names(rules.at_rest({**record(), "deliveries": dict.fromkeys("123", [NOW - 7, NOW - 1])}, NOW)))
@@ -109,9 +109,8 @@ class Rules(unittest.TestCase):
             waiting = [state(107, [2, 3], syncing=True, next_ring=next_ring), state(117, [2, 3])]
             self.check([], [rules.TWO_VOTES] * is_late, [CUT, NO_RING], {**stale(10), 2: waiting, 3: waiting}, disk=["disk0"])
 
-    def test_an_old_node_excuses_only_what_its_quorum_daemon_causes(self):
-        for seconds, is_late in ((20, False), (30, True)):
-            self.check([], [rules.TWO_VOTES] * is_late, [CUT, NO_RING], stale(seconds), disk=["disk0"], old=[1])
+    def test_a_node_of_the_release_excuses_nothing(self):
+        self.check([], [rules.TWO_VOTES], [CUT, NO_RING], stale(20), disk=["disk0"], old=[1])
         self.check([], [rules.NEVER_WORSE], [fault("corosync", 1)], GAP, [DEATH], old=[1])
 
     def test_no_act_is_named_that_cannot_be_the_cause(self):
@@ -188,7 +187,7 @@ class Seeds(unittest.TestCase):
             conf = config.default_conf(range(1, drawn["cluster"]["nodes"] + 1), drawn["cluster"]["networks"], two_node=not drawn["cluster"]["disk"])
             self.assertEqual([StoryLab(drawn, "unused", is_control).corosync_conf() for is_control in (False, True)], [conf, conf])
 
-    def test_a_story_of_an_earlier_release_is_tuned(self):
+    def test_a_found_story_can_be_read(self):
         self.assertIs(story_of(pathlib.Path(story.__file__).with_name("found").joinpath("outbid_claim.json").read_text())["cluster"]["installed"], False)
 
     def test_every_kind_can_be_played_and_is_drawn_often(self):
