@@ -7,3 +7,6 @@ set_tests_properties(guests PROPERTIES
     TIMEOUT 21600
     RUN_SERIAL ON
     ENVIRONMENT "DISKHB_BUILD=${CMAKE_BINARY_DIR}")
+
+add_test(NAME guests.breaches COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_breaches.py)
+quick_tests(guests.breaches)

@@ -6,6 +6,7 @@ import dataclasses
 import os
 import re
 import shutil
+import sys
 
 from client import Client, gets_page, is_refused
 from cluster import STORAGE, Failed, expect, journal, last, members, now, reports, shared_time, steady, without
@@ -14,15 +15,17 @@ from pace import pace
 from production import (CABLES, COROSYNC_VLAN, GUEST_IP, PAGE, VIRTUAL_IP, has_all_paths, is_bundled, is_protected, make_cluster,
                         make_hosts, set_up)
 
-# Those of tests/lab/situations: two runs differ by the slack, and README.md allows a failover to be later by the closing.
-SLACK, CLOSING = 2.0, 2.0
+# The judge is that of the situations. Its folders come last, since one of them has another `lab`.
+sys.path += [os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lab", name) for name in ("situations", "lib")]
+from judgement import REAL_BOUND_S, harms  # noqa: E402
+from outcome import Phase  # noqa: E402
+
+SET_UP_PAUSE = 2.0
 # Longer than a failover, which takes token, consensus, the fencing and three starts.
 OUTAGE = 35
 # Longer than token, consensus and the fencing.
 SHORT_OUTAGE = 22
 REPAIR_MOST = 120
-# A node that fence_scsi has fenced runs on until it loses quorum. That waits for the next poll of its corosync-qdevice.
-QDEVICE_POLL = 3.5
 
 
 @dataclasses.dataclass
@@ -48,19 +51,16 @@ class Outcome:
             self.on_both and f"parts of the group on both for {self.on_both:.1f} s", self.by_hand and f"{' and '.join(self.by_hand)} started by hand",
             "NOT WHOLE" if self.whole_after is None else f"whole after {self.whole_after:.0f} s")))
 
+    def as_phase(self):
+        """Each start counts as a move."""
+        doubles = {"the address": self.address_on_both, "the group": self.on_both}
+        return Phase({"web@near": [(0, self.unserved)], "guest@near": [(0, self.guest_unserved)]}, fenced=self.fenced,
+                     places={"web": ["n1", *["a start"] * self.starts]}, twice_s={name: seconds for name, seconds in doubles.items() if seconds},
+                     stuck=[f"Pacemaker on {name}" for name in self.by_hand])
+
 
 def breaches(control, ours):
-    bound = SLACK + (CLOSING if ours.left_after is not None else 0)
-    by_chance = QDEVICE_POLL if "n1" in control.fenced else 0
-    return [text for text, is_breach in (
-        ("the client waits longer", ours.unserved > control.unserved + bound),
-        ("the guest's client waits longer", ours.guest_unserved > control.guest_unserved + bound),
-        ("a further fencing", any(ours.fenced.count(name) > control.fenced.count(name) for name in ours.fenced)),
-        ("a further start", ours.starts > control.starts),
-        ("a further start by hand", set(ours.by_hand) - set(control.by_hand)),
-        ("the address is on two nodes", ours.address_on_both > by_chance),
-        ("the group is longer on two nodes", ours.on_both > max(by_chance, control.on_both and control.on_both + bound)),
-        ("not whole after the repair", ours.whole_after is None)) if is_breach]
+    return [each.text for each in harms(ours.as_phase(), control.as_phase(), REAL_BOUND_S)] + ["not whole after the repair"] * (ours.whole_after is None)
 
 
 def is_whole(lab):
@@ -174,7 +174,7 @@ def set_up_from(lab, before, options, after):
     steady(lab, began)
     figure = f"{after}: protected after {took:.0f} s, {web.unserved(began):.1f} s unserved"
     lab.save(f"{lab.state}-{after}")  # the faults can be judged in any case
-    if web.unserved(began) > SLACK or any(starts(node, began) for node in lab.nodes):
+    if web.unserved(began) > SET_UP_PAUSE or any(starts(node, began) for node in lab.nodes):
         raise Failed(f"the set-up has disturbed the service; {figure}")
     return figure
 

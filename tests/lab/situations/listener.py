@@ -9,7 +9,7 @@ import time
 from outcome import Story
 from plain_lab import diskhb
 from sandbox import LabError
-from situation import THEN_AFTER_S
+from story_judgement import is_judged
 
 # Each question costs the nodes processor time. So they are asked once the evidence is in, and before the end.
 EARLY_S, BEFORE_END_S = 2.5, 5
@@ -18,7 +18,7 @@ STARTS_S = 5
 
 
 def _moments_s(situation):
-    ends_s = [situation.seconds, *[THEN_AFTER_S] * (situation.then != "nothing")]
+    ends_s = [situation.seconds, *(each.at_s for each in situation.faults[1:])]
     late_s = sorted(end_s - BEFORE_END_S for end_s in ends_s if end_s > EARLY_S + 2 * BEFORE_END_S - 1)
     return [min(EARLY_S, 0.6 * situation.seconds), *late_s]
 
@@ -33,7 +33,8 @@ class Listener:
     def during_fault(self):
         """Its end waits for the answers, so it must enclose the repair."""
         self.began_at, holders = time.time(), {node.name: node.holder for node in self.lab.nodes}
-        timers = [threading.Timer(at_s, self._ask, (node, holders)) for at_s in _moments_s(self.lab.situation) for node in self.lab.nodes if self.lab.ring]
+        timers = [threading.Timer(at_s, self._ask, (node, holders)) for at_s in _moments_s(self.lab.situation) for node in self.lab.nodes
+                  if self.lab.ring and is_judged(self.lab.situation)]
         for timer in timers:
             timer.start()
         try:

@@ -20,7 +20,7 @@ STATUS_AFTER_S, STATUS_EVERY_S = 3, 6
 
 
 class Observer:
-    """A client is named SERVICE@PLACE; `near` is on the subnet, and `far` behind the router. Times are time.monotonic()."""
+    """A client is named SERVICE@PLACE; Times are time.monotonic()."""
 
     def __init__(self, lab):
         self.lab = lab
@@ -31,6 +31,7 @@ class Observer:
         self.failure = None  # of a thread
         self._answers = collections.defaultdict(list)
         self._losses = collections.defaultdict(list)
+        self._is_bare = lab.situation.server == "bare"
         self._logs = {}
         self._last_holders = {}
         self._changed_at = {}
@@ -39,9 +40,10 @@ class Observer:
         self._threads = [threading.Thread(target=self._repeat, args=each, daemon=True) for each in ((self._look, LOOK_S), (self._ask_status, 1))]
 
     def __enter__(self):
-        for place in {"near", "far"}.intersection(self.lab.wiring.outsiders):
+        own_addresses = [self.lab.wiring.address(self.lab.situation.serves_on, node.name[1:]) for node in self.lab.nodes if self._is_bare]
+        for place in self.lab.situation.places:
             log = os.path.join(self.lab.dir, f"{place}.log")
-            words = [f"{service.name}@{place},{address},{port}" for service, address, port in self.lab.endpoints]
+            words = [f"{service.name}@{place},{each},{port}" for service, address, port in self.lab.endpoints for each in own_addresses or [address]]
             self.lab.wiring.start(place, [self.lab.endpoint, self.lab.servers[0].client, *words], log)
             self._logs[place] = open(log, encoding="ascii")
             self._answers.update({word.partition(",")[0]: [] for word in words})
@@ -68,6 +70,8 @@ class Observer:
 
     def scattered_s(self, since, until):
         """For each client, the time that the connections stand for which were lost outside an outage."""
+        if self._is_bare:
+            return {}  # each client also tries the nodes that lack the service
         return {name: round(ASK_S * sum(since < at < until and not any(begin <= at <= end for begin, end in found) for at in list(self._losses[name])), 1)
                 for name, found in self.outages(since, until).items()}
 
@@ -125,7 +129,7 @@ class Observer:
     def _ask_status(self):
         if not self.lab.ring or not self.unserved(STATUS_AFTER_S):
             return
-        for node in map(self.lab.node, self.lab.running):
+        for node in map(self.lab.node, self.lab.running - self.lab.paused):
             began = time.monotonic()
             said = self.lab.status(node)
             clients = self.unserved(STATUS_AFTER_S + time.monotonic() - began)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What play.py reports of one cluster."""
+"""The record of a run, which a real cluster and the simulator both give."""
 import math
 from dataclasses import dataclass, field
 
@@ -58,12 +58,14 @@ class Story:
 @dataclass(frozen=True)
 class Run:
     fault: Phase  # with its repair
-    failover: Phase  # afterwards, the active node dies
+    failover: Phase = Phase()  # afterwards, the active node dies
     before: Phase = Phase()  # the set-up, and what follows it
     status_before: str | None = None  # the worst of all nodes; None without diskhb
     status_after: str | None = None  # the repair
     logs: str = ""
     story: Story | None = None  # None without diskhb
+    is_real: bool = True  # otherwise it is simulated, and has only the fault
+    trace: list = field(default_factory=list)  # of the simulator, if it was asked for one
 
     @classmethod
     def from_json(cls, data):

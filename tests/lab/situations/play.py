@@ -11,7 +11,7 @@ import pathlib
 import sys
 import time
 
-from blows import BLOWS, THEN, cable
+from blows import BLOWS, ports_down
 from crashes import crash, running_daemons
 from listener import Listener
 from measure import RESULT
@@ -21,9 +21,8 @@ from records import Records, ask_for_priorities
 from resources import MONITOR_S
 from sandbox import LabError, wait_until
 from scenario import BACKOFF_S, copy_logs, run
-from sensors import Sensor
 from sessions import Sessions
-from situation import DAEMONS, DATABASES, FENCE_DELAY_S, SERVICES, THEN_AFTER_S, parse
+from situation import DAEMONS, DATABASES, FENCE_DELAY_S, SERVICES, parse
 from situation_lab import SituationLab
 from work import WORK
 
@@ -53,7 +52,6 @@ class Play:
         self.victim = lab.node("n1" if self.situation.node == "active" else "n2")
         # ocf:pacemaker:ping takes 2 s, which Pacemaker adds to the interval.
         self.period_s = MONITOR_S + 2 * (self.situation.rule == "ping")
-        self.sensor = Sensor(lab, self.victim)
         self.listener = Listener(lab, self.victim)
         self.status_before = self.status_after = None
 
@@ -108,13 +106,11 @@ class Play:
                 ask_for_priorities(node)
         self.lab.keep_owners_cib()
         if has_diskhb:
-            self.sensor.before_set_up()
             self.lab.set_up()
-            self.sensor.after_set_up()
         self.lab.change()
         if self.situation.before == "blip":
             self.wait(BACKOFF_S)
-            with cable(self.lab, self.victim, self.situation.on):
+            with ports_down(self.lab, self.lab.wiring.ports_of(self.victim, self.situation.on)):
                 time.sleep(BLIP_S)
         if has_diskhb or (self.situation.change, self.situation.before) != ("none", "nothing"):
             self.wait(BACKOFF_S - CALM_S)
@@ -160,13 +156,21 @@ class Play:
                        if at >= began and is_protected(said) for client in clients],
             stall=self.report.stalls.during(began, ended) or "")
 
+    def strike(self):
+        began = time.monotonic()
+        due = [[each.at_s, each, BLOWS[each.kind](self.lab, self.lab.node(f"n{each.node}"), each)] for each in self.situation.faults]
+        while due:
+            at_s, fault, blow = first = min(due, key=lambda each: each[0])
+            self.wait(began + at_s - time.monotonic())
+            if (next_s := next(blow, None)) is None:
+                due.remove(first)
+            else:
+                first[0] = fault.at_s + next_s
+
     def fault_and_repair(self):
         self.report.step(f"the fault: {self.situation}")
-        end = time.monotonic() + self.situation.seconds
-        with self.listener.during_fault(), self.sensor.during_fault(), BLOWS[self.situation.fault](self.lab, self.victim, self.situation.on):
-            self.wait(min(THEN_AFTER_S, end - time.monotonic()))
-            with THEN[self.situation.then](self.lab, self.victim):
-                self.wait(end - time.monotonic())
+        with self.listener.during_fault():
+            self.strike()
         self.report.step("the repair")
         self.wait(WATCH_LEAST_S - CALM_S)
         # Corosync does not start without its address, so an administrator does that after the repair.
@@ -201,7 +205,7 @@ class Play:
     def await_recovery(self):
         is_calm = self.wait(self.recovery_s, self.is_calm)
         if self.status_before is not None:
-            self.status_after = self.await_protection(REOPENS_MOST_S if is_calm and not self.situation.stays_broken and not self.off() else 0)
+            self.status_after = self.await_protection(REOPENS_MOST_S if is_calm and not self.off() else 0)
 
     def await_protection(self, most_s):
         """Returns the last status. The opening of the ring can do harm too, so the cluster must be calm again afterwards."""

@@ -11,7 +11,6 @@ import sys
 import threading
 import time
 from concurrent.futures import Future, ThreadPoolExecutor
-from dataclasses import replace
 
 from lab import SOURCE, build_dir
 from measure import RESULT
@@ -21,9 +20,9 @@ from sandbox import LabError, user_folder
 HERE = pathlib.Path(__file__).parent
 KEPT = pathlib.Path(user_folder("diskhb-lab-controls"))
 # A change of these files cannot change what happens to a cluster.
-ONLY_JUDGING = ("bounds.py", "comparison.py", "judgement.py", "players.py", "story_judgement.py", "fixed.txt", "README.md", "test_judgement.py",
-                "test_story_judgement.py")
-ONLY_WITH_DISKHB = ("sensors.py", "listener.py")
+ONLY_JUDGING = ("agreement.py", "comparison.py", "drawing.py", "judgement.py", "known_harms.py", "lines.py", "players.py", "report.py", "simulator.py",
+                "story_judgement.py", "fixed.txt", "known_failures.toml", "README.md", *(path.name for path in HERE.glob("test_*.py")))
+ONLY_WITH_DISKHB = ("listener.py",)
 # The other files of lib/ only serve diskhb, or other tests.
 LIB_OF_CONTROLS = ("config.py", "lab.py", "node.py", "pacemaker.py", "power.py", "sandbox.py", "service_lab.py")
 PACKAGES = ("corosync", "corosync-qdevice", "pacemaker", "resource-agents", "resource-agents-paf", "network-manager", "firewalld", "systemd",
@@ -49,7 +48,7 @@ def _folder_of_product(controls, build):
 
 
 class Players:
-    """`root` has the unpacked packages of an earlier release. A cluster is played at most once, and none whose result may be taken."""
+    """`root` has the unpacked packages of a release. A cluster is played at most once, and none whose result may be taken."""
 
     def __init__(self, jobs, takes_controls, takes_ours, root=None):
         self._pool = ThreadPoolExecutor(jobs)
@@ -74,7 +73,7 @@ class Players:
 
     def ours(self, situation):
         """Returns the future of a Run, as the next two do."""
-        path = self._path(self._our_folder, replace(situation, must="match"))
+        path = self._path(self._our_folder, situation.without("must", "pause"))
         words = ["diskhb", *filter(None, [self._root])]
         return self._takes_ours and _kept(path) or self._pool.submit(self._play, situation, situation.name, words, path)
 

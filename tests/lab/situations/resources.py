@@ -65,8 +65,9 @@ def configuration(situation, wiring, servers, requests):
     if situation.rule == "apart":
         resources += primitive("batch", "lab:member")
         constraints += _location("batch", "n2", 50) + '<rsc_colocation id="apart" rsc="batch" with-rsc="web" score="-INFINITY"/>'
+    device = "" if situation.stonith == "aside" else wiring.address(situation.tools_network, TOOLS)
     for name in wiring.nics if situation.stonith != "off" else ():
-        resources += primitive(f"fence-{name}", "fence_device", pcmk_host_list=name, ip=wiring.address(wiring.tools_network, TOOLS), folder=requests,
+        resources += primitive(f"fence-{name}", "fence_device", pcmk_host_list=name, ip=device, folder=requests,
                                pcmk_delay_base=FENCE_DELAY_S if (situation.stonith, name) == ("delayed", "n1") else "")
         constraints += _location(f"fence-{name}", name, "-INFINITY")
     # The load of this machine is not that of a node, and must not make Pacemaker hold actions back.

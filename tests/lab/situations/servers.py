@@ -66,7 +66,8 @@ class Members:
         return [f"{self.service.name}-{number}" for number, _ in enumerate(self.service.stops_s)]
 
     def _group(self, *members):
-        return f'<group id="{self.service.name}">{virtual_ip(f"{self.service.name}-ip", self.address, self.lab.wiring)}{"".join(members)}</group>'
+        address = virtual_ip(f"{self.service.name}-ip", self.address, self.lab.wiring) * (self.lab.situation.server != "bare")
+        return f'<group id="{self.service.name}">{address}{"".join(members)}</group>'
 
 
 class Apache(Members):

@@ -1,32 +1,25 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What a situation is: one line of KEY=VALUE words, which README.md explains. Reads, checks and draws them."""
+"""What a situation is: one line of KEY=VALUE words, which README.md explains. Reads and checks them."""
 import itertools
 import pathlib
-import random
 import re
 from dataclasses import dataclass, fields, replace
+from functools import cached_property
+from typing import NamedTuple
 
 from config import default_token_ms
 
 FIXED = pathlib.Path(__file__).with_name("fixed.txt")
 RAISED_TOKEN_MS = 10000
-RELAY_S = 1  # until the relay takes over from a silent NIC
 FENCE_DELAY_S = 5
-CLOSES_AFTER_S = 1.5
 PORTS_APART_S = 5
 STOP_TIMEOUT_S = 20  # beyond the time that a stop takes
 
 
-@dataclass(frozen=True)
-class Layout:
-    """The virtual IPs are always on the network `clients`."""
+class Layout(NamedTuple):
     links: tuple = ("clients",)
     gateway: str = "clients"  # the network of the default route
     others: tuple = ()
-
-    @property
-    def networks(self):
-        return tuple(filter(None, dict.fromkeys(("clients", *self.links, self.gateway, *self.others))))
 
 
 LAYOUTS = {
@@ -36,8 +29,6 @@ LAYOUTS = {
     "management-own": Layout(links=("cluster",), gateway="management"),
     "two-links": Layout(links=("cluster", "clients")),
     "mesh": Layout(links=("cluster",)),
-    "no-gateway": Layout(gateway=""),
-    "rooms": Layout(),
     "bridge": Layout(),
     "ipv6": Layout(),
     "replication": Layout(others=("replication",)),
@@ -69,101 +60,159 @@ MADE_UP = {
 # An interrupted transition keeps `web` down until `other` has started.
 TWO = (Service("web", (2, 2), start_s=2), Service("other", start_s=15))
 SERVICES = {**MADE_UP, "two": TWO, "apache": (Service("web", needs_network=True, agent="apache"),), **{name: (each,) for name, each in DATABASES.items()}}
-OF_A_NODE = ("cable", "silent", "firewall", "peer", "loss", "light-loss", "address", "cable-and-lun")
-OF_A_NETWORK = ("switch", "switch-by-port", "router")
-OF_NO_NETWORK = ("shutdown", "death", "lun")
+OF_A_NODE = ("cable", "silent", "firewall", "peer", "loss", "light-loss", "address", "cable-and-lun", "flap", "probes", "full-nic")
+OF_A_SWITCH = ("switch", "switch-by-port", "switch-late", "switch-hangs")
+OF_A_HOST = ("shutdown", "death", "pause", "diskhbd")
+OF_THE_VOLUME = ("lun", "stall")
+FAULTS = (*OF_A_NODE, *OF_A_SWITCH, "router", *OF_A_HOST, *OF_THE_VOLUME)
 WORK = ("standby", "move", "maintenance", "stop", "stop-all", "rolling-reboot", "push", "push-old")
 PLANNED = (*WORK, "kill")
+OF_AN_UPLINK = ("cable", "silent", "loss", "flap")
+FILTERS = ("silent", "firewall", "loss", "light-loss", "switch-hangs")
+BY_PORT = ("switch-by-port", "switch-late")
+OF_A_WHOLE_TRUNK = ("cable", "cable-and-lun", "flap", "switch", *BY_PORT)
+PARTING = ("cable", "silent", "firewall", "peer", "loss", "address", "cable-and-lun", "flap", *OF_A_SWITCH)
+ONLY_DISKHB = ("lun", "stall", "diskhbd")
+GUESTS = ("guest", "sr-iov")
 DAEMONS = ("corosync", "pacemakerd", "based", "fenced", "execd", "attrd", "schedulerd", "controld")
 # The controller ends with each of these. Its node is fenced, unless it is back before the DC has decided.
 RACING = ("based", "execd", "schedulerd", "controld")
 FULL_SET_UP = {"cluster": "tie-breaker", "relay": "yes"}
-PARTING = ("cable", "silent", "firewall", "peer", "loss", "address", "cable-and-lun", "switch", "switch-by-port")
-DRAWN = {
-    "networks": tuple(name for name in LAYOUTS if name != "replication"),
+_NETWORKS = ("clients", "cluster", "management", "guests", "uplink", "all")
+VALUES = {
+    "cluster": ("plain", "qnetd", "tie-breaker"),
+    "networks": tuple(LAYOUTS),
+    "nics": ("apart", "trunk"),
+    "gateway": ("plain", "absent", "mute", "limited", "each-room", "first-hop", "routed"),
+    "switch": ("plain", "guarding", "proxy-arp", "cloud"),
     "host": ("static", "networkd", "nm"),
-    "cluster": ("two", "three", "qnetd", "tie-breaker"),
-    "stonith": ("on", "delayed", "off"),
-    "change": ("none", "token", "qnetd"),
+    "stonith": ("on", "delayed", "off", "fabric", "aside"),
+    "change": ("none", "token", "qnetd", "cib"),
     "relay": ("no", "yes"),
-    "services": tuple(MADE_UP),
+    "sensor": ("sound", "no-probes", "stale", "blind"),
+    "services": tuple(SERVICES),
+    "server": ("host", "container", "bare", *GUESTS),
+    "place": ("both", "far", "rooms"),
+    "clients": ("connections", "sessions"),
     "rule": ("none", "preferred", "ping", "apart"),
     "before": ("nothing", "blip"),
-    "fault": OF_A_NODE + OF_A_NETWORK + OF_NO_NETWORK,
-    "on": ("clients", "cluster", "management", "uplink"),
+    "fault": (*FAULTS, *PLANNED),
+    "on": _NETWORKS,
     "node": ("active", "passive"),
-}
-VALUES = {
-    **DRAWN,
-    "networks": tuple(LAYOUTS),
-    "stonith": (*DRAWN["stonith"], "fabric"),
-    "change": (*DRAWN["change"], "cib"),
-    "services": tuple(SERVICES),
-    "fault": (*DRAWN["fault"], "full-nic", "probes", *PLANNED),
+    "then": ("nothing", *FAULTS),
+    "then_on": _NETWORKS,
+    "then_node": ("active", "passive"),
+    "drops": ("all", "ip", "udp", "corosync", "tcp"),
+    "way": ("both", "in", "out"),
     "daemon": DAEMONS,
     "respawn": ("by-chance", "early", "late"),
+    "winner": ("right", "wrong", "first"),
     "next": ("failover", "nothing"),
-    "on": (*DRAWN["on"], "all"),
     "must": ("match", "be-better", "be-quicker", "stay"),
-    "winner": ("right", "wrong"),
-    "sensor": ("sound", "no-probes", "stale", "blind", "mute-router", "limited-router"),
-    "clients": ("connections", "sessions"),
-    "server": ("host", "container"),
-    "switch": ("plain", "guarding"),
-    "then": ("nothing", "lun-hangs", "diskhbd-dies", "neighbour-dies"),
 }
-TIMES = ("seconds", "late")
-THEN_AFTER_S = 30
-SECONDS = (4, 12, 25, 70)
-SECONDS_MAX = 600
+# The least and the most. Times may have one decimal.
+COUNTS = {"nodes": (2, 8), "room": (0, 7), "chance": (0, 999999999)}
+TIMES = {"seconds": (1, 600), "after": (0, 600), "lasts": (1, 600), "late": (1, 600), "down": (0.2, 60), "up": (0.2, 60), "pause": (1, 600)}
+
+
+class Fault(NamedTuple):
+    kind: str
+    on: str
+    node: int
+    at_s: float
+    seconds: float
 
 
 @dataclass(frozen=True)
 class Situation:
     name: str = "typed"
+    nodes: int = 2
+    cluster: str = "plain"
     networks: str = "one"
+    nics: str = "apart"
+    room: int = 0
+    gateway: str = "plain"
+    switch: str = "plain"
     host: str = "static"
-    cluster: str = "two"
     stonith: str = "on"
     change: str = "none"
     relay: str = "no"
     sensor: str = "sound"
     services: str = "quick"
+    server: str = "host"
+    place: str = "both"
+    clients: str = "connections"
     rule: str = "none"
     before: str = "nothing"
     fault: str = "cable"
-    daemon: str = "corosync"
-    respawn: str = "by-chance"
     on: str = "clients"
     node: str = "active"
     seconds: float = 25
-    late: float = PORTS_APART_S
-    winner: str = "right"
-    must: str = "match"
-    clients: str = "connections"
-    server: str = "host"
-    switch: str = "plain"
     then: str = "nothing"
+    then_on: str = "clients"
+    then_node: str = "active"
+    after: float = 0
+    lasts: float = 25
+    drops: str = "all"
+    way: str = "both"
+    late: float = PORTS_APART_S
+    down: float = 1.7
+    up: float = 0.7
+    daemon: str = "corosync"
+    respawn: str = "by-chance"
+    winner: str = "right"
+    chance: int = 0
     next: str = "failover"
+    must: str = "match"
+    pause: float = 2
 
     def __str__(self):
         """The line without its name and its defaults."""
-        return " ".join(f"{each.name}={getattr(self, each.name)}" for each in fields(self)[1:]
-                        if getattr(self, each.name) != each.default or each.name == "fault")
+        return " ".join(f"{key.replace('_', '-')}={value}" for key, default in DEFAULTS.items() if (value := getattr(self, key)) != default or key == "fault")
 
     def without_diskhb(self):
         """Situations that differ only in what concerns diskhb have one control."""
-        return replace(self, name="control", relay="no", sensor="sound", must="match", then="nothing", switch="plain",
-                       cluster=self.cluster.replace("tie-breaker", "two"), change=self.change.replace("cib", "none"),
-                       fault=self.fault.replace("cable-and-lun", "cable"))
+        return self.without("relay", "sensor", "must", "pause", name="control", cluster=self.cluster.replace("tie-breaker", "plain"),
+                            change=self.change.replace("cib", "none"))
+
+    def without(self, *keys, **changes):
+        return replace(self, **{**{key: DEFAULTS[key] for key in keys}, **changes})
+
+    @cached_property
+    def faults(self):
+        first = Fault(self.fault, self.on, 1 + (self.node == "passive"), 0, self.seconds)
+        return (first,) if self.then == "nothing" else (first, Fault(self.then, self.then_on, 1 + (self.then_node == "passive"), self.after, self.lasts))
+
+    def has(self, *kinds):
+        return self.fault in kinds or self.then in kinds
 
     @property
-    def layout(self):
-        return LAYOUTS[self.networks]
+    def links(self):
+        return LAYOUTS[self.networks].links
 
     @property
-    def nodes(self):
-        return 3 if self.cluster == "three" else 2
+    def default_route(self):
+        """The network that has it, or ''."""
+        return "" if self.gateway == "absent" else LAYOUTS[self.networks].gateway
+
+    @cached_property
+    def all_networks(self):
+        layout = LAYOUTS[self.networks]
+        return tuple(dict.fromkeys(("clients", *layout.links, layout.gateway, *layout.others, *["guests"] * (self.server in GUESTS))))
+
+    @property
+    def serves_on(self):
+        return "guests" if self.server in GUESTS else self.links[0] if self.server == "bare" else "clients"
+
+    @property
+    def tools_network(self):
+        """That of the fence device and of qnetd."""
+        return "management" if "management" in self.all_networks else "clients"
+
+    @property
+    def places(self):
+        """Where the clients are."""
+        return ("near",) * (self.place != "far") + ("far",) * (self.default_route == self.serves_on) + ("room",) * (self.place == "rooms")
 
     @property
     def has_qnetd(self):
@@ -178,24 +227,14 @@ class Situation:
         """token + consensus"""
         return 2.2 * self.token_s
 
-    @property
-    def stops_need_network(self):
-        return any(each.needs_network for each in SERVICES[self.services])
+    def hits(self, fault, network):
+        """Whether a fault can part some hosts on that network."""
+        return fault.kind in PARTING and (fault.on in (network, "all", "uplink") or self.nics == "trunk" and fault.kind in OF_A_WHOLE_TRUNK)
 
-    @property
-    def stops_s(self):
-        """The services stop side by side."""
-        return STOP_TIMEOUT_S if self.stops_need_network else max(sum(each.stops_s) for each in SERVICES[self.services])
-
-    @property
+    @cached_property
     def splits(self):
-        """Whether the fault can part the nodes of the control."""
-        return self.fault in PARTING and (self.on in ("all", "uplink") or self.layout.links == (self.on,))
-
-    @property
-    def cuts_clients(self):
-        """Whether the fault parts the active node from its clients."""
-        return self.fault in PARTING and self.fault != "peer" and self.on in ("clients", "all", "uplink") and self.node == "active"
+        """Whether the faults can part the nodes of the control."""
+        return self.has("pause") or all(any(self.hits(fault, link) for fault in self.faults) for link in self.links)
 
     @property
     def is_planned(self):
@@ -205,76 +244,156 @@ class Situation:
     def is_respawn_a_race(self):
         return self.fault == "kill" and self.daemon in RACING and self.respawn == "by-chance"
 
-    @property
-    def stays_broken(self):
-        """Whether the line breaks a part of diskhb for good, so that the status may say so."""
-        return self.sensor == "no-probes"
-
-    @property
+    @cached_property
     def right_winner(self):
         """Of a race to fence: the node that can serve first, or else the one that has the services."""
-        return "n2" if self.cuts_clients and self.fault != "switch" else "n1"
+        harmless = ("peer", "switch", "switch-hangs", *FILTERS * (self.drops in ("udp", "corosync")))
+        cuts_clients = any(fault.node == 1 and (fault.kind == "pause" or self.hits(fault, self.serves_on) and fault.kind not in harmless) for fault in self.faults)
+        return "n2" if cuts_clients else "n1"
 
     @property
     def is_race_by_chance(self):
-        return self.fault in ("loss", "switch", "switch-by-port")
+        return self.has("loss", "flap", *OF_A_SWITCH)
+
+    @property
+    def has_race(self):
+        """Whether each of two nodes may ask to fence the other, and nothing but the device decides."""
+        is_undecided = self.stonith in ("on", "aside") or self.stonith == "delayed" and self.is_race_by_chance
+        return self.nodes == 2 and self.cluster == "plain" and not self.has_qnetd and is_undecided and self.splits
 
     @property
     def favourite(self):
-        """The node that the fence device lets win; None if no race can arise, or if a delay decides it."""
-        is_undecided = self.stonith == "on" or self.stonith == "delayed" and self.is_race_by_chance
-        if self.cluster != "two" or self.has_qnetd or not self.splits or not is_undecided:
+        """The node that the fence device lets win, or None."""
+        if not self.has_race or self.winner == "first":
             return None
         return self.right_winner if self.winner == "right" else other_of_two(self.right_winner)
 
     def flaw(self):
-        """Why this cannot be played, or None."""
-        networks = self.layout.networks + ("uplink",) * (self.networks == "rooms") + ("all",) * (self.networks == "replication")
-        is_on_mesh = self.networks == "mesh" and self.on == "cluster"
-        return next((text for is_wrong, text in (
-            (self.networks == "mesh" and self.cluster != "three", "a mesh needs cluster=three"),
-            (self.on not in networks, f"networks={self.networks} has no on={self.on}; it has {', '.join(networks)}"),
-            (self.on == "uplink" and (self.fault not in ("cable", "silent", "loss") or self.node != "active"),
-             "on=uplink needs fault=cable, silent or loss, and node=active"),
-            (self.fault in OF_NO_NETWORK + PLANNED and self.on != "clients", f"fault={self.fault} concerns no network; leave out on={self.on}"),
-            (self.fault in (*OF_A_NETWORK, "lun") and self.node != "active", f"fault={self.fault} concerns all nodes; leave out node="),
-            (self.fault in ("move", "stop-all", "push", "push-old") and self.node != "active", f"fault={self.fault} concerns all services; leave out node="),
-            (self.fault in ("move", "push", "push-old") and self.rule in ("preferred", "apart"), f"with rule={self.rule}, fault={self.fault} would move nothing"),
-            (self.is_planned and (self.services in DATABASES or self.then != "nothing" or self.sensor == "stale"),
-             f"fault={self.fault} goes with no database, no then= and no sensor=stale"),
-            (self.daemon != "corosync" and self.fault != "kill", "daemon= needs fault=kill"),
-            (self.respawn != "by-chance" and self.daemon not in RACING, f"respawn={self.respawn} needs fault=kill, and daemon={' or '.join(RACING)}"),
-            (self.fault == "router" and self.on != self.layout.gateway, f"there is no router on={self.on}"),
-            (self.fault == "peer" and self.on not in self.layout.links, f"fault=peer needs a network of Corosync, not on={self.on}"),
-            (self.fault in OF_A_NETWORK and is_on_mesh, "a mesh has no switch"),
-            (self.rule == "ping" and self.layout.gateway != "clients", "rule=ping needs a gateway on the clients' network"),
-            (self.rule == "ping" and self.has_qnetd, "with rule=ping, chance would decide when qnetd notices the fault"),
-            (self.change == "qnetd" and self.cluster != "two", "change=qnetd needs cluster=two"),
-            (self.services == "hanging" and (self.rule != "none" or self.stonith == "off" or self.fault in ("shutdown", "address")),
-             "with services=hanging, the control must need no stop; take services=slow"),
-            (self.then != "nothing" and self.seconds < THEN_AFTER_S + 20, f"then={self.then} needs seconds={THEN_AFTER_S + 20} or more"),
-            (self.networks == "ipv6" and (self.server, self.switch) != ("host", "plain"), "server=container and switch=guarding need IPv4"),
-            ((self.networks == "replication") != (self.services in DATABASES), "networks=replication goes with services=pgsql or paf"),
-            (self.services in DATABASES and (self.nodes, self.host, self.stonith, self.rule) != (2, "static", "on", "none"),
-             f"services={self.services} needs two nodes, and the defaults of host, stonith and rule"),
-            (self.services in DATABASES and self.fault in ("shutdown", "death"), "a former primary would need an administrator before it returns"),
-            (self.services not in MADE_UP and (self.clients, self.server) != ("connections", "host"), f"services={self.services} has its own clients and server"),
-            (self.on == "all" and self.fault not in ("cable", "silent", "switch", "switch-by-port"), "on=all needs fault=cable, silent, switch or switch-by-port"),
-            (self.fault == "full-nic" and self.on != "clients", "fault=full-nic needs on=clients"),
-            (self.stonith == "fabric" and self.cluster != "three", "stonith=fabric needs cluster=three, since only a loss of quorum stops the fenced node"),
-            (self.sensor.endswith("router") and (not self.layout.gateway or self.rule == "ping"), f"sensor={self.sensor} needs a gateway that only diskhb pings"),
-            (self.late != PORTS_APART_S and self.fault != "switch-by-port", "late= needs fault=switch-by-port"),
-            (self.winner == "wrong" and not self.favourite, "winner=wrong needs a race: cluster=two, stonith=on, and a fault that parts the nodes"),
-        ) if is_wrong), None)
+        """Why this makes no sense, or None."""
+        return next(itertools.chain(_flaws_of_layout(self), _flaws_of_services(self), _flaws_of_words(self),
+                                    *(_flaws_of_fault(self, fault) for fault in self.faults)), None)
+
+
+DEFAULTS = {each.name: each.default for each in fields(Situation)[1:]}
+SECOND_FAULT = ("then", "then_on", "then_node", "after", "lasts")
+# These keys mean something only beside one of those faults.
+NEEDS_FAULT = {"drops": FILTERS, "way": FILTERS, "late": BY_PORT, "down": ("flap",), "up": ("flap",), "daemon": ("kill",)}
+
+
+def _flaws_of_layout(it):
+    if it.networks == "mesh" and (it.nodes != 3 or it.room or it.nics == "trunk" or it.server == "bare"):
+        yield "a mesh needs nodes=3, and has no room, no trunk and no server=bare"
+    if it.cluster != "plain" and it.nodes % 2:
+        yield f"cluster={it.cluster} needs an even number of nodes"
+    if it.change == "qnetd" and (it.nodes, it.cluster) != (2, "plain"):
+        yield "change=qnetd needs two nodes and cluster=plain"
+    if it.room >= it.nodes:
+        yield f"room={it.room} leaves no node in the main room"
+    if not it.room and (it.gateway in ("each-room", "routed") or it.place == "rooms"):
+        yield "gateway=each-room, gateway=routed and place=rooms need room=1 or more"
+    if it.gateway == "routed" and it.default_route != "clients":
+        yield "gateway=routed needs the default route on the clients' network"
+    if it.nics == "trunk" and len(it.all_networks) == 1:
+        yield "nics=trunk needs several networks"
+    if it.networks == "ipv6" and (it.server == "container" or it.switch == "guarding"):
+        yield "server=container and switch=guarding need IPv4"
+    if it.stonith == "fabric" and it.nodes == 2:
+        yield "stonith=fabric needs nodes=3 or more, since only a loss of quorum stops the fenced node"
+    if it.stonith == "aside" and it.has_qnetd:
+        yield "stonith=aside leaves no host for qnetd"
+
+
+def _flaws_of_services(it):
+    is_database = it.services in DATABASES
+    if not it.places:
+        yield f"place=far needs a gateway on the network {it.serves_on}"
+    if it.rule == "ping" and (it.default_route != "clients" or it.gateway in ("mute", "limited")):
+        yield "rule=ping needs a gateway on the clients' network that answers all pings"
+    if it.rule == "ping" and it.has_qnetd:
+        yield "with rule=ping, chance would decide when qnetd notices the fault"
+    if it.services == "hanging" and (it.rule != "none" or it.stonith == "off" or it.has("shutdown", "address")):
+        yield "with services=hanging, the control must need no stop; take services=slow"
+    if it.services == "needs-network" and (it.place == "far" or it.serves_on != "clients"):
+        yield "services=needs-network waits for a client on the clients' own subnet"
+    if (it.networks == "replication") != is_database:
+        yield "networks=replication goes with services=pgsql or paf"
+    if is_database and (it.nodes, it.host, it.stonith, it.rule) != (2, "static", "on", "none"):
+        yield f"services={it.services} needs two nodes, and the defaults of host, stonith and rule"
+    if is_database and it.has("shutdown", "death"):
+        yield "a former primary would need an administrator before it returns"
+    if it.services not in MADE_UP and (it.clients, it.server) != ("connections", "host"):
+        yield f"services={it.services} has its own clients and server"
+    if it.clients == "sessions" and (it.server, it.place) != ("host", "both"):
+        yield "clients=sessions needs the defaults of server and place"
+
+
+def _flaws_of_words(it):
+    for key, kinds in NEEDS_FAULT.items():
+        if getattr(it, key) != DEFAULTS[key] and not it.has(*kinds):
+            yield f"{key}= needs fault={' or '.join(kinds)}"
+    if it.then == "nothing" and any(getattr(it, key) != DEFAULTS[key] for key in SECOND_FAULT):
+        yield "then-on, then-node, after and lasts need then="
+    if it.respawn != "by-chance" and it.daemon not in RACING:
+        yield f"respawn={it.respawn} needs fault=kill, and daemon={' or '.join(RACING)}"
+    if it.pause != DEFAULTS["pause"] and it.must != "stay":
+        yield "pause= needs must=stay"
+    if it.winner != "right" and not it.has_race:
+        yield f"winner={it.winner} needs a race: two nodes, cluster=plain, stonith=on, and a fault that parts them"
+    if it.is_planned and (it.services in DATABASES or it.then != "nothing" or it.sensor == "stale"):
+        yield f"fault={it.fault} goes with no database, no then= and no sensor=stale"
+    if it.fault in ("move", "push", "push-old") and it.rule in ("preferred", "apart"):
+        yield f"with rule={it.rule}, fault={it.fault} would move nothing"
+    if it.fault in OF_THE_VOLUME and it.then in OF_THE_VOLUME or it.fault in OF_A_HOST and it.then in OF_A_HOST and it.node == it.then_node:
+        yield f"fault={it.fault} and then={it.then} concern the same thing"
+
+
+def _flaws_of_fault(it, fault):
+    kind, on = fault.kind, fault.on
+    networks = it.all_networks + ("uplink",) * bool(it.room) + ("all",) * (len(it.all_networks) > 1)
+    if on not in networks:
+        yield f"this layout has no on={on}; it has {', '.join(networks)}"
+    if on == "uplink" and (kind not in OF_AN_UPLINK or fault.node != 1):
+        yield f"on=uplink needs one of {', '.join(OF_AN_UPLINK)}, and node=active"
+    if on == "all" and kind not in ("cable", "silent", "firewall", "flap", *OF_A_SWITCH):
+        yield "on=all needs cable, silent, firewall, flap or a fault of the switch"
+    if on == "guests" and kind not in ("cable", "silent", "loss", "flap", *OF_A_SWITCH):
+        yield f"the nodes have no address on=guests, which {kind} needs"
+    if on != "clients" and kind in (*OF_A_HOST, *OF_THE_VOLUME, *PLANNED, "full-nic"):
+        yield f"{kind} takes no on={on}"
+    if fault.node != 1 and kind in (*OF_A_SWITCH, "router", *OF_THE_VOLUME, "move", "stop-all", "push", "push-old"):
+        yield f"{kind} concerns all nodes; leave out node="
+    if kind == "router" and on != it.default_route:
+        yield f"there is no router on={on}"
+    if kind in ("peer", "probes") and on not in it.links:
+        yield f"{kind} needs a network of Corosync, not on={on}"
+    if kind in OF_A_SWITCH and it.networks == "mesh" and on in ("cluster", "all"):
+        yield "a mesh has no switch"
 
 
 def other_of_two(name):
     return "n1" if name == "n2" else "n2"
 
 
-def _number(value):
+def tenths(value):
     """A whole number stays one, so that a line has one spelling."""
+    value = round(value, 1)
     return int(value) if value == int(value) else value
+
+
+def value_of(word):
+    """Returns the member and the value of KEY=VALUE. Raises ValueError."""
+    typed, _, value = word.partition("=")
+    key = typed.replace("-", "_")
+    if key in VALUES:
+        if value not in VALUES[key]:
+            raise ValueError(f"'{word}': {typed} is one of {', '.join(VALUES[key])}")
+        return key, value
+    if key not in DEFAULTS:
+        raise ValueError(f"'{word}': the keys are {', '.join(DEFAULTS).replace('_', '-')}")
+    least, most = COUNTS.get(key) or TIMES[key]
+    if not (re.fullmatch(r"[0-9]+" + r"(\.[0-9])?" * (key in TIMES), value) and least <= float(value) <= most):
+        raise ValueError(f"'{word}': give a number from {least} to {most}, with {'one decimal at most' if key in TIMES else 'no decimals'}")
+    return key, tenths(float(value))
 
 
 def parse(line):
@@ -284,17 +403,9 @@ def parse(line):
     if not re.fullmatch(r"[a-z0-9][a-z0-9_-]{0,47}", given.get("name", Situation.name)):
         raise ValueError(f"'{given['name']}': a name has up to 48 small letters, digits, '-' and '_'")
     for word in words:
-        key, _, value = word.partition("=")
+        key, value = value_of(word)
         if key in given:
             raise ValueError(f"'{word}': {key} is given twice")
-        if key in TIMES:
-            if not (re.fullmatch(r"[0-9]+(\.[0-9])?", value) and 1 <= float(value) <= SECONDS_MAX):
-                raise ValueError(f"'{word}': give a number from 1 to {SECONDS_MAX}, with one decimal at most")
-            value = _number(float(value))
-        elif key not in VALUES:
-            raise ValueError(f"'{word}': the keys are {', '.join((*VALUES, *TIMES))}")
-        elif value not in VALUES[key]:
-            raise ValueError(f"'{word}': {key} is one of {', '.join(VALUES[key])}")
         given[key] = value
     situation = Situation(**given)
     if flaw := situation.flaw():
@@ -313,22 +424,8 @@ def expand(line):
             yield replace(situation, name=f"{its_name}-full", **FULL_SET_UP)
 
 
-def fixed():
-    """The situations of fixed.txt, by name."""
-    lines = (line.partition("#")[0] for line in FIXED.read_text("utf-8").splitlines())
-    return {each.name: each for line in filter(str.strip, lines) for each in expand(line)}
-
-
-def draw(seed):
-    """The same seed gives the same situation. Each key but those of the layout and the fault mostly has its default."""
-    dice = random.Random(seed)
-    networks, fault = dice.choice(DRAWN["networks"]), dice.choice(OF_A_NODE * 2 + OF_A_NETWORK + OF_NO_NETWORK)
-    while True:
-        drawn = {key: dice.choice(values[:1] * (len(values) // 2) + values) for key, values in DRAWN.items()}
-        situation = Situation(**{**drawn, "networks": networks, "fault": fault}, name=f"seed-{seed}")
-        near_a_wait = dice.choice((CLOSES_AFTER_S, 0.75 * situation.token_s, situation.detection_s)) + dice.uniform(-0.4, 0.4)
-        situation = replace(situation, seconds=dice.choice((*SECONDS, _number(round(near_a_wait, 1)))))
-        if not situation.flaw():
-            return situation
-        if (networks, fault) == ("no-gateway", "router"):
-            fault = "switch"
+def fixed(*sections):
+    """The situations of these sections of fixed.txt, or of all, by name."""
+    _, *parts = re.split(r"^\[(\w+)\]$", re.sub(r"#.*", "", FIXED.read_text("utf-8")), flags=re.MULTILINE)
+    return {each.name: each for section, text in zip(parts[::2], parts[1::2]) if section in sections or not sections
+            for line in filter(str.strip, text.splitlines()) for each in expand(line)}

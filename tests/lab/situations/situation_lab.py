@@ -18,7 +18,7 @@ from procedure import TIE_BREAKER
 from sandbox import Holder, LabError, wait_until
 from servers import SERVERS
 from service_lab import ServiceLab
-from situation import DATABASES, RAISED_TOKEN_MS
+from situation import DATABASES, GUESTS, OF_THE_VOLUME, RAISED_TOKEN_MS
 from wiring import TOOLS, Wiring
 
 HERE = pathlib.Path(__file__).parent
@@ -48,25 +48,38 @@ ALERT = ('<configuration><alerts><alert id="diskhb-alert" path="/usr/sbin/diskhb
 # As long as network-online.target waits for a NIC without carrier.
 ONLINE_S = 5
 OFF_S = 10
+NEED_NBD = (*OF_THE_VOLUME, "cable-and-lun")
+
+
+def cannot_play(it):
+    """Why only the simulator can play a situation, or None."""
+    return next((text for is_so, text in (
+        (it.nics == "trunk" or it.server in GUESTS, "VLANs, guests and virtual functions need a kernel of the node's own, as in tests/guests"),
+        (it.gateway == "routed" or it.switch == "cloud", "the lab's virtual IP moves by ARP, which does not pass routers or a cloud"),
+        (it.sensor != "sound", f"sensor={it.sensor} misleads only the simulator's daemon"),
+        (it.networks == "ipv6" and (it.gateway == "first-hop" or it.switch == "proxy-arp"), "the lab's ports answer only for IPv4"),
+        (it.networks in ("bridge", "mesh") and it.switch == "proxy-arp", "the lab's ports do not know the MAC addresses of a bridge or a mesh"),
+    ) if is_so), None)
 
 
 class SituationLab(ServiceLab):
-    """`root` has the unpacked packages of an earlier release, whose agents are then used."""
+    """`root` has the unpacked packages of a release, whose agents are then used."""
     endpoint = HERE / "endpoint"
 
     def __init__(self, name, situation, root=None, **options):
-        super().__init__(name, nodes=situation.nodes, volume="nbd" if "lun" in situation.fault + situation.then else "file", **options)
+        super().__init__(name, nodes=situation.nodes, volume="nbd" if situation.has(*NEED_NBD) else "file", **options)
         self.situation, self.root = situation, root
         self.has_earlier_daemons = bool(root)
         self.wiring = Wiring(self, situation)
         self.endpoints = resources.endpoints(situation, self.wiring)
         self.servers = [SERVERS[service.agent](self, service, address, port) for service, address, port in self.endpoints]
         self.hosts = {}
+        self.paused = set()  # names
         self.uses_qnetd = situation.cluster == "qnetd"
 
     def write_configs(self):
         self.wiring.build()
-        links = self.situation.layout.links
+        links = self.situation.links
         conf = re.sub(r"(ring(\d)_addr: )\S+\.(\d+)", lambda found: found[1] + self.wiring.address(links[int(found[2])], found[3]),
                       config.default_conf([node.id for node in self.nodes], len(links)))
         for node in self.nodes:
@@ -77,16 +90,15 @@ class SituationLab(ServiceLab):
             host.install()
             host.boot()
             self._start_container(node)
-        if self.situation.switch == "guarding":
-            self.wiring.guard_sources()
         wait_until(lambda: all(host.has_addresses(host.nics) for host in self.hosts.values()), 60, "the addresses of all nodes", 0.3)
 
     def _start_service(self):
         if self.situation.has_qnetd:
             self.wiring.start("tools", ["sh", "-c", "mkdir /run/corosync-qnetd; exec corosync-qnetd -f -s off"], os.path.join(self.dir, "hub.log"))
         self.pacemaker.install()
+        monitored = "pacemaker/ping" if self.situation.rule == "ping" else "lab/member" if self.situation.server == "bare" else "heartbeat/IPaddr2"
         for node in self.nodes:
-            node.run(["sh", "-ec", INSTALL, "sh", "pacemaker/ping" if self.situation.rule == "ping" else "heartbeat/IPaddr2"])
+            node.run(["sh", "-ec", INSTALL, "sh", monitored])
             if self.root:
                 node.run(["cp", "-r", f"{self.root}/usr/lib/ocf", "/usr/lib/"])
             if self.uses_qnetd:
@@ -159,10 +171,13 @@ class SituationLab(ServiceLab):
         said = [self.status(self.node(name)) for name in sorted(self.running)]
         return min(said, key=is_protected)
 
-    def restart_diskhbd(self, node, **environment):
-        node.run(["env", *(f"{name}={value}" for name, value in environment.items()), "systemctl", "restart", "diskhbd"])
-        self._adopt_daemons(node)
-        self.wait_whole(60)
+    @contextlib.contextmanager
+    def frozen(self, node):
+        self.paused.add(node.name)
+        self._signal_all(node, signal.SIGSTOP)
+        yield
+        self._signal_all(node, signal.SIGCONT)
+        self.paused.discard(node.name)
 
     def fence(self, node, was_running):
         """The node boots a little later. Fabric fencing leaves it running."""
@@ -260,7 +275,8 @@ class SituationLab(ServiceLab):
         node.run(["sh", "-ec", PUBLISH, "sh", str(node.pids["container"]), port])
 
     def _with_qnetd(self, conf):
-        return conf.replace("two_node: 1", DEVICE.format(self.wiring.address(self.wiring.tools_network, TOOLS)))
+        device = DEVICE.format(self.wiring.address(self.situation.tools_network, TOOLS))
+        return conf.replace("two_node: 1", "").replace("quorum {", "quorum {\n " + device)
 
     @staticmethod
     def _start_qdevice(node):

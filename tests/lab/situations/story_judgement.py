@@ -2,16 +2,24 @@
 """Whether the status and the history tell what the lab has done. README.md states the rules."""
 import re
 
-from bounds import EDGE_S
-from situation import OF_A_NODE, THEN_AFTER_S, WORK
+from situation import ONLY_DISKHB, PLANNED, WORK
 
 # So long may diskhb take to find a fault. It must see many packets to find a loss, and a carrier tells at once.
 FOUND_S = {"loss": 8, "light-loss": 15}
 FOUND_DEFAULT_S = 2.4
 BEGIN_S = 3
+EDGE_S = 1  # so close to a timer, chance decides on which side of it a fault ends
+OF_A_NODE = ("cable", "silent", "firewall", "peer", "loss", "light-loss", "address", "cable-and-lun")
 # They harm nothing, or last so briefly that they may pass unseen. But they are real, so the history may have them.
 MAY_BE_TOLD = ("full-nic", "probes")
 ENDED_BY_A_BOOT = ("firewall", "address")
+
+
+def is_judged(situation):
+    """Whether these rules know the true story: that of one plain fault, which may later meet one of diskhb."""
+    is_plain = situation.fault in (*OF_A_NODE, *MAY_BE_TOLD, *PLANNED, "switch", "switch-by-port", "router", "shutdown", "death", "lun")
+    is_alone = situation.then == "nothing" or situation.then in ONLY_DISKHB and situation.after >= 20
+    return is_plain and is_alone and (situation.drops, situation.way) == ("all", "both")
 
 
 def _victim(situation):
@@ -30,9 +38,9 @@ def _can_be_blamed(situation):
     """Whether anything shows on which side of the cut the fault lies."""
     if situation.fault not in OF_A_NODE:
         return situation.fault in ("death", "kill")
-    if situation.on == "uplink" or situation.sensor in ("stale", "blind") or situation.fault in ("peer", "light-loss"):
+    if situation.on == "uplink" or situation.fault in ("peer", "light-loss"):
         return False
-    return situation.fault in ("cable", "cable-and-lun", "address") or situation.on == situation.layout.gateway and situation.sensor != "mute-router"
+    return situation.fault in ("cable", "cable-and-lun", "address") or situation.on == situation.default_route and situation.gateway not in ("mute", "first-hop")
 
 
 def _outages_due(situation, fault):
@@ -51,7 +59,7 @@ def _first_lines(situation, story):
         return
     # A dead node is missed after the detection.
     found_s = situation.detection_s + 1 if situation.fault == "death" else FOUND_S.get(situation.fault, FOUND_DEFAULT_S)
-    end_s = situation.seconds if situation.then == "nothing" else THEN_AFTER_S
+    end_s = situation.seconds if situation.then == "nothing" else min(situation.seconds, situation.after)
     said = [each for each in story.first_lines if found_s <= each["began_s"] and each["ended_s"] <= end_s
             and not (each["has_victim_booted"] and situation.fault in ENDED_BY_A_BOOT)]
     if not said and end_s >= found_s + 10:
@@ -79,8 +87,7 @@ def _outage(situation, story, outage, fenced, control):
     if sorted(outage["fenced"]) != sorted(fenced):
         yield f"has the fencings {outage['fenced']}, but the device has done {fenced}"
     after_s = outage["began_ms"] / 1000 - story.began_at
-    has_earlier_fault = situation.before != "nothing" or situation.sensor == "no-probes"
-    is_timed = not has_earlier_fault and not situation.is_planned and situation.fault not in MAY_BE_TOLD
+    is_timed = situation.before == "nothing" and not situation.is_planned and situation.fault not in MAY_BE_TOLD
     if is_timed and not -1 <= after_s <= FOUND_S.get(situation.fault, BEGIN_S):
         yield f"begins {after_s:.1f} s after the fault"
     if outage["would_have_split"] and not control.parted_s and abs(situation.seconds - situation.token_s) > EDGE_S:
@@ -115,7 +122,7 @@ def _after_failover(situation, ours, history, former):
 
 def untold(situation, ours, control):
     """In what the story of a run is wrong. `control` is the fault in its control."""
-    if ours.story is None:
+    if ours.story is None or not is_judged(situation):
         return []
     found, histories = list(_first_lines(situation, ours.story)), ours.story.histories
     for when, by_node in histories.items():

@@ -1,16 +1,19 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Each rule of the judge finds its breach in made-up runs, and the fixed set has what it promises. Needs no cluster."""
+"""Each rule of the judge finds its breach in made-up runs. Needs no cluster."""
 import contextlib
 import io
 import unittest
 from dataclasses import replace
 
+import known_harms
 import law
 import records
-from comparison import Line, exit_code
-from judgement import NO_CONTROLLER, Verdict, judge, lost_lead, second_control
+from agreement import disagreements
+from judgement import NO_CONTROLLER, Harm, Verdict, judge, lost_lead, second_control
+from lines import Line, judged
 from outcome import Phase, Run
-from situation import DAEMONS, DRAWN, FULL_SET_UP, VALUES, WORK, Situation, draw, expand, fixed, parse
+from report import exit_code
+from situation import VALUES, WORK, Situation, fixed, parse
 
 CLIENT = "web@near"
 
@@ -42,12 +45,10 @@ class Judging(unittest.TestCase):
     def assert_breach(self, text, ours, *controls, line=""):
         verdict, findings, _ = judge(parse(line), ours, controls)
         self.assertIs(verdict, Verdict.WORSE)
-        self.assertRegex("; ".join(each.text for each in findings if each.is_breach), text)
+        self.assertRegex("; ".join(each.text for each in findings if not each.is_near), text)
 
-    def assert_bound(self, line, bound_s):
-        self.assertIs(self.verdict(later_by(bound_s), FAILS_OVER, line=line), Verdict.SAME, line)
-        self.assertIs(self.verdict(later_by(bound_s + 0.2), FAILS_OVER, line=line), Verdict.WORSE, line)
-        self.assert_breach("waits", later_by(bound_s + 5), FAILS_OVER, line=line)
+    def assert_refused(self, ours, control, line):
+        self.assertIs(self.verdict(ours, control, line=line), Verdict.WORSE, line)
 
 
 class Rules(Judging):
@@ -56,27 +57,24 @@ class Rules(Judging):
         for run in (FAILS_OVER, UNHARMED, broken):
             self.assertIs(self.verdict(run, run), Verdict.SAME)
 
-    def test_closing_gets_no_time_for_stops(self):
-        for line in ("", "services=several", "services=hanging", "services=apache", "change=token", "fault=switch", "relay=yes", "sensor=blind"):
-            self.assert_bound(line, 4)
+    def test_every_line_has_the_one_bound(self):
+        for line in map(str, fixed().values()):
+            for is_real, bound_s in ((True, 4), (False, 1)):
+                control = replace(FAILS_OVER, is_real=is_real)
+                self.assertIs(self.verdict(later_by(bound_s, control), control, line=line), Verdict.SAME, line)
+                self.assert_refused(later_by(bound_s + 0.1, control), control, line)
 
-    def test_heavy_loss_adds_a_token(self):
-        for line, bound_s in (("fault=loss", 7), ("fault=loss change=token", 14), ("fault=light-loss", 4)):
-            self.assert_bound(line, bound_s)
+    def test_no_line_may_wait_for_a_late_close_or_for_the_repair(self):
+        control = later_by(1)
+        for line in map(str, fixed().values()):
+            self.assertIs(self.verdict(control, control, line=line), Verdict.SAME, line)
+            self.assert_breach("waits 25", later_by(25, UNHARMED), control, line=line)
+            for more_s in (17.1, 37.1):
+                self.assert_breach("waits", later_by(more_s, control), control, line=line)
 
-    def test_a_late_close_needs_a_late_port_or_the_end_of_a_relay(self):
-        for line, bound_s in (("fault=switch-by-port late=20", 17.2), ("fault=switch-by-port late=20 services=several", 23.2),
-                              ("fault=switch-by-port services=slow", 9), ("fault=switch-by-port late=20 networks=own", 4),
-                              ("relay=yes then=lun-hangs seconds=60", 17.2), ("then=lun-hangs seconds=60", 4),
-                              ("relay=yes then=lun-hangs seconds=60 networks=own", 4)):
-            self.assert_bound(line, bound_s)
-
-    def test_only_unranked_halves_with_a_quorum_disk_may_wait_for_the_repair(self):
-        for line in ("networks=no-gateway fault=silent", "networks=rooms on=uplink", "sensor=stale"):
-            self.assert_bound(f"{line} cluster=tie-breaker", 27 - 8)
-            self.assert_bound(line, 4)
-        for line in ("networks=no-gateway fault=cable", "fault=silent", "networks=no-gateway fault=silent node=passive"):
-            self.assert_bound(f"{line} cluster=tie-breaker", 4)
+    def test_a_late_failover_is_told_from_none(self):
+        for ours, harm in ((later_by(17), Harm.LATE), (later_by(25, UNHARMED), Harm.NO_FAILOVER), (changed(FAILS_OVER, down=[CLIENT]), Harm.STAYS_DOWN)):
+            self.assertEqual([each.harm for each in judge(parse(""), ours, [FAILS_OVER])[1]], [harm])
 
     def test_a_session_breaks_only_where_it_does_in_the_control(self):
         alive, broken = (changed(UNHARMED, sessions={"ssh": pause_s}) for pause_s in (0.3, None))
@@ -124,7 +122,7 @@ class Rules(Judging):
             self.assert_breach("fenced", changed(FAILS_OVER, fenced=fenced), FAILS_OVER)
 
     def test_the_next_failover_gets_no_time_for_stops(self):
-        self.assert_breach("next failover", replace(FAILS_OVER, failover=replace(NEXT, outages={CLIENT: [(0, 15)]})), FAILS_OVER, line="services=slow")
+        self.assert_breach("next failover", replace(FAILS_OVER, failover=replace(NEXT, outages={CLIENT: [(0, 17)]})), FAILS_OVER, line="services=slow")
 
     def test_the_delay_of_the_dead_nodes_fence_device_counts_for_its_run(self):
         of_n1 = replace(UNHARMED, failover=replace(NEXT, outages={CLIENT: [(0, 13)]}, places={"web": ["n1", "n2"]}))
@@ -165,7 +163,10 @@ class Rules(Judging):
 
     def test_the_device_favours_the_node_that_serves_the_clients(self):
         for line, favourite in (("", "n2"), ("node=passive", "n1"), ("networks=own on=cluster", "n1"), ("fault=peer", "n1"), ("winner=wrong", "n1"),
-                                ("networks=own", None), ("stonith=delayed", None), ("cluster=tie-breaker", None), ("cluster=three", None)):
+                                ("winner=first", None), ("fault=silent drops=udp", "n1"),
+                                ("fault=pause", "n2"), ("networks=own on=cluster server=bare", "n2"), ("networks=own nics=trunk", "n2"),
+                                ("networks=two-links then=silent then-on=cluster", "n2"),
+                                ("networks=own", None), ("stonith=delayed", None), ("cluster=tie-breaker", None), ("nodes=3", None)):
             self.assertEqual(parse(line).favourite, favourite, line)
 
     def test_only_chance_gets_a_second_control(self):
@@ -195,9 +196,7 @@ class Rules(Judging):
         for wrong in ("degraded: n1", "not protected", ""):
             self.assert_breach("^before the fault, the status", saying(wrong, "protected"), FAILS_OVER)
             self.assert_breach("^after the repair, the status", saying("protected", wrong), FAILS_OVER)
-        self.assertIs(self.verdict(saying("degraded", "degraded"), FAILS_OVER, line="sensor=no-probes"), Verdict.SAME)
-        self.assertIs(self.verdict(saying("degraded", "protected"), FAILS_OVER, line="sensor=blind"), Verdict.SAME)
-        for line in ("change=cib", "change=token", "sensor=blind"):
+        for line in ("change=cib", "change=token"):
             self.assert_breach("the status", saying("degraded", "degraded"), FAILS_OVER, line=line)
 
     def test_a_service_runs_twice_no_longer_than_in_the_control(self):
@@ -206,10 +205,9 @@ class Rules(Judging):
         self.assert_breach("runs twice for 40", changed(control, twice_s={"web": 40}), control)
         self.assert_breach("left on two nodes", changed(control, left_twice=["web"]), control)
 
-    def test_only_asynchronous_replication_may_lose_a_row_in_flight(self):
-        self.assertIs(self.verdict(changed(FAILS_OVER, lost_rows=2), FAILS_OVER, line=DATABASE + "paf"), Verdict.SAME)
-        self.assert_breach("3 confirmed rows", changed(FAILS_OVER, lost_rows=3), FAILS_OVER, line=DATABASE + "paf")
-        self.assert_breach("1 confirmed rows", changed(FAILS_OVER, lost_rows=1), FAILS_OVER, line=DATABASE + "pgsql")
+    def test_no_row_may_be_lost(self):
+        for agent in ("paf", "pgsql"):
+            self.assert_breach("1 confirmed rows", changed(FAILS_OVER, lost_rows=1), FAILS_OVER, line=DATABASE + agent)
 
     def test_a_failover_must_succeed_even_if_the_control_has_no_node_left_for_one(self):
         control = replace(FAILS_OVER, failover=Phase())
@@ -228,26 +226,22 @@ class Rules(Judging):
         def lacks(line, ours):
             return lost_lead(parse(f"{line} must=stay"), ours, Verdict.BETTER, [])
 
-        for line, most_s in (("relay=yes", 3), ("fault=peer", 2), ("node=passive", 2), ("networks=own on=cluster", 2), ("seconds=4", 6),
-                             ("fault=switch relay=yes", 27), ("fault=switch-by-port cluster=three", 42)):
+        for line, most_s in (("", 2), ("pause=3", 3)):
             self.assertIsNone(lacks(line, later_by(most_s, UNHARMED)), line)
             self.assertIn("pauses", lacks(line, later_by(most_s + 0.2, UNHARMED)), line)
-        self.assertIsNone(lacks("relay=yes", changed(UNHARMED, sessions={"ssh": 6})))
-        self.assertIn("ssh pauses", lacks("relay=yes", changed(UNHARMED, sessions={"ssh": 6.2})))
+        self.assertIsNone(lacks("pause=3", changed(UNHARMED, sessions={"ssh": 6})))
+        self.assertIn("ssh pauses", lacks("pause=3", changed(UNHARMED, sessions={"ssh": 6.2})))
 
     def test_a_gain_makes_up_for_no_loss(self):
         spared = changed(FAILS_OVER, fenced=[])
         self.assertIs(self.verdict(spared, FAILS_OVER), Verdict.BETTER)
+        self.assertIs(self.verdict(later_by(0.1, spared), FAILS_OVER), Verdict.SAME)
         self.assertIs(self.verdict(later_by(5, spared), FAILS_OVER), Verdict.WORSE)
 
 
 class Planned(Judging):
     ALARMS = (("errors", "an error is logged"), ("failed_actions", "an action fails"), ("interruptions", "a transition is aborted"), ("alerts", "an alert"))
     FENCED = changed(FAILS_OVER, fencing_reasons=[NO_CONTROLLER])
-
-    def test_each_line_gets_only_the_slack(self):
-        for line in (each for each in fixed().values() if each.is_planned):
-            self.assert_bound(str(line), 2)
 
     def test_nobody_else_is_fenced(self):
         self.assert_breach("fenced: n1", changed(UNHARMED, fenced=["n1"]), UNHARMED, line="fault=standby")
@@ -280,8 +274,8 @@ class Planned(Judging):
         for ours in controls:
             self.assertIs(self.verdict(ours, *controls, line=line), Verdict.SAME)
         self.assertIs(self.verdict(UNHARMED, self.FENCED, line=line), Verdict.SAME)
-        self.assert_breach("waits 8", later_by(8, UNHARMED), *controls, line=line)
-        self.assert_breach("waits 15", later_by(7, self.FENCED), *controls, line=line)
+        self.assert_breach("waits 9", later_by(9, UNHARMED), *controls, line=line)
+        self.assert_breach("waits 17", later_by(9, self.FENCED), *controls, line=line)
         self.assert_breach("fenced: n2", changed(self.FENCED, fenced=["n2"]), *controls, line=line)
         self.assert_breach("web moves", changed(FAILS_OVER, fenced=[]), *controls, line=line)
         self.assert_breach("lacks attrd", changed(UNHARMED, amiss=["n1 lacks attrd"]), *controls, line=line)
@@ -329,9 +323,8 @@ class Logs(unittest.TestCase):
 class ExitCode(unittest.TestCase):
     @staticmethod
     def code(ours, line="", is_busy=False):
-        situation = parse(line)
         with contextlib.redirect_stderr(io.StringIO()):  # tests/run would take the report of a breach for a real one
-            return exit_code([Line(situation, ours, [FAILS_OVER], *judge(situation, ours, [FAILS_OVER]))], is_busy)
+            return exit_code([judged(parse(line), ours, FAILS_OVER, lambda _: FAILS_OVER, ())], is_busy)
 
     def test_a_diskhb_that_does_nothing_fails_a_marked_line(self):
         self.assertEqual(self.code(FAILS_OVER), 0)
@@ -347,47 +340,55 @@ class ExitCode(unittest.TestCase):
         for ours in (later_by(9), changed(FAILS_OVER, fenced=["n2"])):
             self.assertEqual(self.code(ours, is_busy=True), law.EXIT_CODE)
 
+    def test_nothing_excuses_the_simulator(self):
+        self.assertEqual(self.code(replace(later_by(1.1), is_real=False), is_busy=True), law.EXIT_CODE)
+
+    def test_a_disagreement_fails(self):
+        self.assertEqual(exit_code([Line(Situation(), disagreements=["fenced"])], True), 1)
+
     def test_a_cluster_that_could_not_be_played_fails(self):
         self.assertEqual(exit_code([Line(Situation(), failure="the set-up has failed")], True), 1)
 
 
-class Lines(unittest.TestCase):
-    def test_the_fixed_set_has_every_value(self):
-        for key, values in VALUES.items():
-            self.assertEqual({getattr(each, key) for each in fixed().values()}, set(values), key)
+class KnownFailures(unittest.TestCase):
+    ENTRY = """[[failure]]
+        name = "slow"
+        when = ["fault=cable,silent on=clients nodes!=3"]
+        harms = { late = 6 }
+        example = "fault=cable"
+        cause = "It waits."
+        """
 
-    def test_every_layout_meets_a_cable_and_a_silent_fault(self):
-        met = {(each.networks, each.fault) for each in fixed().values()}
-        self.assertLessEqual({(networks, fault) for networks in DRAWN["networks"] for fault in ("cable", "silent")}, met)
+    def split(self, ours, line=""):
+        found = judged(parse(line), ours, FAILS_OVER, None, known_harms.entries(self.ENTRY))
+        self.assertIs(found.verdict, Verdict.WORSE)
+        return list(found.known), [each.harm for each in found.findings]
 
-    def test_each_planned_line_has_both_set_ups_and_one_control(self):
-        lines = {name: each for name, each in fixed().items() if each.is_planned}
-        defaults = [each for name, each in lines.items() if not name.endswith("-full")]
-        for line in defaults:
-            full = lines[f"{line.name}-full"]
-            self.assertEqual(full, replace(line, name=full.name, **FULL_SET_UP))
-            self.assertEqual((full.flaw(), full.without_diskhb()), (None, replace(line, name="control")))
-        self.assertEqual({(each.daemon, each.node) for each in defaults if each.fault == "kill" and each.respawn == "by-chance"},
-                         {(daemon, node) for daemon in DAEMONS for node in VALUES["node"]})
+    def test_an_entry_covers_only_its_lines(self):
+        for line in ("", "fault=silent nodes=4", "networks=own fault=flap on=cluster then=cable"):
+            self.assertEqual(self.split(later_by(6), line), (["slow"], []), line)
+        for line in ("fault=flap", "nodes=3", "networks=own on=cluster", "networks=own on=cluster then=flap"):
+            self.assertEqual(self.split(later_by(6), line), ([], [Harm.LATE]), line)
 
-    def test_a_line_with_several_values_stands_for_their_product(self):
-        self.assertEqual([f"{each.name}: {each}" for each in expand("cut host=nm fault=cable,silent seconds=4,9")],
-                         [f"cut-{fault}-{seconds}: host=nm fault={fault} seconds={seconds}" for fault in ("cable", "silent") for seconds in (4, 9)])
+    def test_an_entry_covers_only_its_harms_and_their_sizes(self):
+        self.assertEqual(self.split(later_by(6.1)), ([], [Harm.LATE]))
+        self.assertEqual(self.split(later_by(14, UNHARMED)), ([], [Harm.NO_FAILOVER]))
+        self.assertEqual(self.split(changed(later_by(6), fenced=["n1", "n1"])), (["slow"], [Harm.FENCING]))
+        self.assertEqual(self.split(replace(FAILS_OVER, failover=replace(NEXT, outages={CLIENT: [(0, 13)]}))), ([], [Harm.AROUND]))
 
-    def test_drawn_lines_can_be_typed_and_have_every_value(self):
-        drawn = list(map(draw, range(500)))
-        self.assertEqual([parse(f"{each.name} {each}") for each in drawn], list(map(draw, range(500))))
-        for key, values in DRAWN.items():
-            self.assertEqual({getattr(each, key) for each in drawn}, set(values), key)
-        self.assertTrue(any(abs(each.seconds - each.detection_s) < 0.5 for each in drawn))
+    def test_a_wrong_entry_is_refused(self):
+        for right, wrong, cause in (("late", "slow", "not a valid Harm"), ("on=", "of=", "the keys are"), ("silent", "quiet", "fault is one of"),
+                                    ("fault=cable,silent ", "", "must name its faults"), ("cause", "why", "exactly"), ('"fault=cable"', '"nodes=9"', "2 to 8")):
+            self.assertRaisesRegex(ValueError, f"entry 1: .*{cause}", known_harms.entries, self.ENTRY.replace(right, wrong))
 
-    def test_a_wrong_line_is_refused_with_its_cause(self):
-        for line, cause in (("hosts=nm", "the keys are"), ("host=NM", "one of static"), ("host=nm host=nm", "twice"), ("seconds=²", "a number"),
-                            ("seconds=1.25", "one decimal"), ("winner=wrong cluster=three", "needs a race"), ("services=paf", "networks=replication"),
-                            ("stonith=fabric", "cluster=three"), ("late=9", "switch-by-port"), ("on=cluster", "has no on=cluster"), ("a b", "'b'"),
-                            ("../b", "a name has"), ("daemon=execd", "needs fault=kill"), ("fault=kill respawn=late", "daemon=based")):
-            with self.assertRaisesRegex(ValueError, cause):
-                parse(line)
+
+class Agreement(unittest.TestCase):
+    def test_the_simulator_must_tell_fencings_moves_and_outages(self):
+        self.assertEqual(disagreements(FAILS_OVER.fault, later_by(4).fault), [])
+        for text, other in (("waits 8.0 s in the cluster, 12.1", later_by(4.1)), ("3.9 s in the simulator", later_by(-4.1)), ("fenced: n1", changed(FAILS_OVER, fenced=["n2"])),
+                            ("places", changed(FAILS_OVER, places={"web": ["n1"]})), ("at the end", changed(FAILS_OVER, down=[CLIENT])),
+                            ("clients", changed(FAILS_OVER, outages={}))):
+            self.assertRegex("; ".join(disagreements(FAILS_OVER.fault, other.fault)), text)
 
 
 unittest.main(argv=["test_judgement.py"])

@@ -2,8 +2,9 @@
 """Each rule for the story finds its fault in made-up runs. Needs no cluster."""
 import unittest
 
-from comparison import Line, exit_code
+from lines import Line
 from outcome import Phase, Run, Story
+from report import exit_code
 from situation import parse
 from story_judgement import untold
 
@@ -49,7 +50,7 @@ class Stories(unittest.TestCase):
 
     def test_both_nodes_may_be_named_only_without_evidence(self):
         both = told([{**CABLE, "nodes": ["n1", "n2"]}])
-        self.assertEqual(complaints(both, "fault=silent networks=no-gateway"), "")
+        self.assertEqual(complaints(both, "fault=silent gateway=absent"), "")
         self.assertIn("blames", complaints(both, "fault=silent"))
 
     def test_only_the_control_shows_that_the_cluster_would_have_split(self):
