@@ -78,15 +78,16 @@ another host writes to this node's part of the volume. It exits with 10 if a ste
 	Turns the relay on or off, and restarts diskhbd. With the relay, a node whose NIC has failed keeps its services,
 	because a neighbour passes its traffic through the volume. See _relay.md_.
 
-These options choose what happens to a node that has lost its clients. They set *services* in *diskhb.toml*(5).
+Under Pacemaker and Proxmox VE, the ring _closes_ to a node that has lost its clients: it carries nothing to that node,
+and the cluster acts as it does without diskhb. The command writes that as *services* in *diskhb.toml*(5), and removes
+the keys that have no effect.
 
-*--standby*, *--no-standby*
-	With *--standby*, such a node goes into Pacemaker's standby. With *--no-standby*, the default, the ring _closes_: it
-	carries nothing to that node, and the cluster acts as it does without diskhb. Both options also work on a cluster
-	that is set up already.
+*--no-standby*
+	Sets *services* to "close" on all nodes, in place of "stay" or "move".
 
 *--no-agents*
-	Creates no resource agents. A new ring then never closes, so services stay on such a node.
+	Creates no resource agents. The ring closes all the same. A comment in diskhb.toml keeps this choice for later
+	repairs; delete it on all nodes to get the agents.
 
 These options add a quorum disk; see _quorum-disk.md_. On nodes with pcs, install diskhb-qdevice-shim first.
 
@@ -361,13 +362,15 @@ _members_, _quorate_, _inquorate_
 _corosync-silent_, _corosync-gone_, _corosync-back_
 	Corosync has not answered for a token timeout, has ended, or answers again.
 
-_ring-closed_, _standby_, _fencing_
-	The ring to the named node is closed, or that node goes into standby, or it is being fenced. The _reason_ is
-	unserved (its clients cannot reach it), deadline (its resources have not stopped), no_evidence, uncarried_subnet,
-	time_limit, by_other, not_ours or unknown.
+_ring-closed_, _fencing_
+	The ring to the named node is closed, or that node is being fenced. The _reason_ is unserved (its clients cannot
+	reach it), no_evidence, uncarried_subnet, by_other, not_ours or unknown.
 
-_ring-closed-end_, _standby-end_, _fencing-end_
+_ring-closed-end_, _fencing-end_
 	That action has ended. The _result_ is over (a fencing has then succeeded), failed, superseded or unknown.
+
+While a node runs version 0.6.0, the events _standby_ and _standby-end_, and the reasons deadline and time_limit, can
+occur too.
 
 The command has these options:
 
@@ -708,7 +711,7 @@ diskhb format /dev/mapper/remote --copy-of /dev/mapper/send
 
 # SEE ALSO
 
-*diskhbd*(8), *diskhb.toml*(5), *diskhb-standby*(8), *diskhb-quorumd*(8), *diskhb-copyd*(8), *diskhb-alert*(8),
+*diskhbd*(8), *diskhb.toml*(5), *diskhb-attributes*(8), *diskhb-quorumd*(8), *diskhb-copyd*(8), *diskhb-alert*(8),
 *ocf_diskhb_ring*(7), *corosync.conf*(5)
 
 _README.md_ lists all pages of the manual, and _commands.md_ has further details of the commands.

@@ -168,19 +168,11 @@ groups:
         annotations:
           summary: diskhb has closed the ring because of {{ $labels.name }}
           description: The cluster then acts as without diskhb, and may fence a node. diskhb history tells why.
-      - alert: DiskhbStandby
-        expr: >-
-          max by(job, name) (diskhb_action_standby) == 1
-          or abs(time() - max by(job, name) (diskhb_action_standby_timestamp_seconds)) < 900
-        labels: {severity: warning}
-        annotations:
-          summary: diskhb has put {{ $labels.name }} into standby
-          description: Its clients could not reach it, so its services move. diskhb history names the fault.
       - alert: DiskhbNodeFenced
         expr: abs(time() - max by(job, name, reason) (diskhb_action_fenced_timestamp_seconds)) < 900
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.name }} was fenced{{ if eq $labels.reason "deadline" }} at the request of diskhb{{ end }}'
+          summary: '{{ $labels.name }} was fenced'
           description: diskhb history tells who asked for it, and what had happened before.
       - alert: DiskhbFencingFailed
         # It ends when a later attempt succeeds.

@@ -36,22 +36,20 @@ std::string default_of(const std::string& key) {
     static const settings defaults = [] {
         const auto number = [](auto value) { return std::to_string(value); };
         const ringd::route_config route;
-        return settings{
-            {"control.request_port", number(ringd::request_port_default)},
-            {"paths.avoid_faulty_network", "false"},
-            {"paths.relay", "false"},
-            {"paths.stop_deadline_s", number(ringd::path_rules().stop_deadline.count())},
-            {"process.realtime", "\"auto\""},
-            {"ring.interface", fmt::format("\"{}\"", ringd::interface_default)},
-            {"ring.io", "\"auto\""},
-            {"ring.max_iops", number(ringd::max_iops_default)},
-            {"ring.mtu", number(ringd::mtu_bytes_default)},
-            {"ring.peer_port", number(ringd::peer_port_default)},
-            {"ring.peers", "false"},
-            {"ring.queue_length", number(ringd::queue_packets_default)},
-            {"route.down_after", number(route.down_after)},
-            {"route.probe_interval_ms", number(route.probe_interval.count())},
-            {"route.up_after", number(route.up_after)}};
+        return settings{{"control.request_port", number(ringd::request_port_default)},
+                        {"paths.avoid_faulty_network", "false"},
+                        {"paths.relay", "false"},
+                        {"process.realtime", "\"auto\""},
+                        {"ring.interface", fmt::format("\"{}\"", ringd::interface_default)},
+                        {"ring.io", "\"auto\""},
+                        {"ring.max_iops", number(ringd::max_iops_default)},
+                        {"ring.mtu", number(ringd::mtu_bytes_default)},
+                        {"ring.peer_port", number(ringd::peer_port_default)},
+                        {"ring.peers", "false"},
+                        {"ring.queue_length", number(ringd::queue_packets_default)},
+                        {"route.down_after", number(route.down_after)},
+                        {"route.probe_interval_ms", number(route.probe_interval.count())},
+                        {"route.up_after", number(route.up_after)}};
     }();
     const auto found = defaults.find(kind_of(key));
     return found == defaults.end() ? "" : found->second;
@@ -134,8 +132,8 @@ bool is_read_by(program reader, const std::string& key) {
         case program::diskhbd:
             break;
     }
-    return !is_among(
-        key, {"quorum", "ring.copy_rate_mib_s", "ring.copy_target", "ring.send_volume", "seal"});
+    return !is_among(key, {"paths.cut_off_after_s", "paths.stop_deadline_s", "quorum",
+                           "ring.copy_rate_mib_s", "ring.copy_target", "ring.send_volume", "seal"});
 }
 
 bool is_reloadable(const std::string& key) {
@@ -147,10 +145,8 @@ bool is_reloadable(const std::string& key) {
 bool must_agree(const std::string& key) {
     return is_among(key, {"control.request_port",
                           "paths.avoid_faulty_network",
-                          "paths.cut_off_after_s",
                           "paths.max_on_ring_s",
                           "paths.services",
-                          "paths.stop_deadline_s",
                           "quorum.drop_ms",
                           "quorum.heuristics.interval_ms",
                           "quorum.heuristics.mode",

@@ -30,7 +30,7 @@ bool must_agree(const std::string& key);
 
 // Such as "ring[link=1]"; empty for a key of no ring.
 std::string ring_of(const std::string& key);
-// Such as "paths.stop_deadline_s = 10", or "no paths.services".
+// Such as "paths.relay = false", or "no paths.services".
 std::string to_text(const settings& values, const std::string& key);
 
 }  // namespace diskhb::config

@@ -55,12 +55,12 @@ struct node_note {
     std::vector<std::string> problems;          // of a diskhbd that runs
     std::optional<cluster_check_output> check;  // only on request
     std::vector<std::uint32_t> late{};          // nodes that miss read_deadline_ms
-    bool knows_services = false;                // its diskhbd accepts that key
+    bool knows_services = true;                 // the set-up of version 0.6.0 asks for it
     std::vector<std::uint32_t> faulty{};        // nodes to which a network works, but badly
     std::string copy_fault{};          // why its writes do not reach the other site in time
     std::vector<std::string> relay{};  // who relays for whom, or why the relay stays off
     std::vector<lost_link> lost_links{};
-    bool knows_closing = false;                // its diskhbd accepts services = "close"
+    bool knows_closing = true;                 // likewise
     bool is_ring_closed = false;               // that is why it stands back
     std::vector<std::string> relay_actions{};  // those in `relay` that its record has too
     std::vector<unsigned> storage_faults{};    // links of the rings that their storage stops

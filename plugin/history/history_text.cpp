@@ -33,8 +33,8 @@ std::string history_text(const control::history_output& output) {
               "diskhb.\n");
     if (!output.silent.empty()) {
         paragraphs.back() += fmt::format(
-            "No record from {}: down, cut off, or without a diskhb-watch of version 0.6.0 or "
-            "later. Run diskhb history there too.\n",
+            "No record from {}: down, cut off, or without diskhb-watch. Run diskhb history there "
+            "too.\n",
             fmt::join(output.silent, ", "));
     }
     for (const auto& problem : output.problems) {

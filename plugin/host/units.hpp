@@ -12,7 +12,9 @@ inline constexpr std::array cluster_units = {"diskhb-quorumd", "diskhbd", "diskh
                                              "diskhb-watch"};
 
 // It comes with the agents. Pacemaker's unit wants it, so nothing enables it.
-inline constexpr const char* standby_unit = "diskhb-standby.service";
+inline constexpr const char* attributes_unit = "diskhb-attributes.service";
+// It exists while that unit is active.
+inline constexpr const char* attributes_folder = "/run/diskhb-attributes";
 
 // Without systemd, something else starts the daemons.
 inline bool is_wanted_by(const std::string& unit, const std::string& other) {

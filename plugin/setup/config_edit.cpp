@@ -40,24 +40,39 @@ std::string proven(const std::string& text, const toml::table& wanted, const std
     return text;
 }
 
-// An empty `setting` removes the key.
+// The line of a key with another value, or without the key. Its comment stays.
+std::string line_with(const std::string& line, const std::string& value) {
+    const auto comment = line.find('#');
+    if (value.empty()) {
+        return comment == std::string::npos ? "" : line.substr(comment);
+    }
+    const auto begin = line.find_first_not_of(" \t", line.find('=') + 1);
+    const auto end = line.find_last_not_of(" \t\r\n#", comment) + 1;
+    return line.substr(0, begin) + value + line.substr(end);
+}
+
+// `value` is TOML. An empty one removes the key.
 std::string with_key_line(const std::string& text, const std::string& path,
                           const std::string& table, const std::string& key,
-                          const std::string& setting) {
+                          const std::string& value) {
     auto wanted = daemon::parse_toml(text, path);
     const auto head = "[" + table + "]";
-    const bool is_new = wanted.insert(table, toml::table()).second;
+    const auto setting = value.empty() ? "" : key + " = " + value + "\n";
+    const bool is_new_table = wanted.insert(table, toml::table()).second;
+    const bool is_new_key = !wanted[table][key];
     if (auto* const keys = wanted[table].as_table()) {
         keys->erase(key);
         keys->insert(key, daemon::parse_toml(head + "\n" + setting, path)[table][key]);
     }
     const auto edit = [&](const std::string& line, const auto& its_table, const auto& bare) {
-        if (bare == head) {
+        if (bare == head && is_new_key) {
             return line + setting;
         }
-        return its_table == head && bare.starts_with(key + "=") ? "" : line;
+        const bool has_key = its_table.empty() ? bare.starts_with(table + "." + key + "=")
+                                               : its_table == head && bare.starts_with(key + "=");
+        return has_key ? line_with(line, value) : line;
     };
-    return proven(with_lines(is_new ? text + "\n" + head : text, edit), wanted, path, head);
+    return proven(with_lines(is_new_table ? text + "\n" + head : text, edit), wanted, path, head);
 }
 
 }  // namespace
@@ -79,12 +94,17 @@ std::string without_quorum_tables(const std::string& text, const std::string& pa
 
 std::string with_key(const std::string& text, const std::string& path, const std::string& table,
                      const std::string& key, const std::string& word) {
-    return with_key_line(text, path, table, key, key + " = " + toml_string(word) + "\n");
+    return with_key_line(text, path, table, key, toml_string(word));
+}
+
+std::string without_key(const std::string& text, const std::string& path, const std::string& table,
+                        const std::string& key) {
+    return with_key_line(text, path, table, key, "");
 }
 
 std::string with_flag(const std::string& text, const std::string& path, const std::string& table,
                       const std::string& key, bool is_set) {
-    return with_key_line(text, path, table, key, is_set ? key + " = true\n" : "");
+    return with_key_line(text, path, table, key, is_set ? "true" : "");
 }
 
 std::string with_ring_key(const std::string& text, const std::string& path, std::ptrdiff_t index,

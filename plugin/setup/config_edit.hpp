@@ -14,7 +14,9 @@ std::string without_quorum_tables(const std::string& text, const std::string& pa
 // Adds the table if it is missing.
 std::string with_key(const std::string& text, const std::string& path, const std::string& table,
                      const std::string& key, const std::string& word);
-// A flag that is not set is left out, since an earlier version may not know it.
+std::string without_key(const std::string& text, const std::string& path, const std::string& table,
+                        const std::string& key);
+// A flag that is not set is left out.
 std::string with_flag(const std::string& text, const std::string& path, const std::string& table,
                       const std::string& key, bool is_set);
 

@@ -51,7 +51,7 @@ word_list arguments_of(const setup_wish& wish) {
     add(wish.without_agents, {"--no-agents"});
     add(wish.without_peers, {"--no-peers"});
     add(wish.relay.has_value(), {wish.relay.value_or(false) ? "--relay" : "--no-relay"});
-    add(wish.standby.has_value(), {wish.standby.value_or(false) ? "--standby" : "--no-standby"});
+    add(wish.asks_to_close, {"--no-standby"});
     add(wish.keep_timers, {"--keep-timers"});
     add(wish.seconds != usual.seconds, {"--seconds", std::to_string(wish.seconds)});
     add(!wish.conf.empty(), {"--corosync", wish.conf});

@@ -51,8 +51,8 @@ struct setup_wish {
     bool without_quorum = false;  // --quorum=none
     bool without_agents = false;
     bool without_peers = false;
-    std::optional<bool> relay;    // unset: as in diskhb.toml
-    std::optional<bool> standby;  // the same
+    std::optional<bool> relay;   // unset: as in diskhb.toml
+    bool asks_to_close = false;  // --no-standby
     bool keep_timers = false;
     unsigned seconds = 3;  // for the measurement
     std::string conf;      // empty: the corosync.conf that the daemons read
@@ -85,7 +85,7 @@ struct surveyed_host {
     std::set<std::string> enabled_units;
     std::string served_name;                         // the cluster's, as the running diskhbd has it
     std::map<unsigned, std::string> link_addresses;  // this node's, in the running Corosync
-    unit_state standby_unit = unit_state::absent;
+    unit_state attributes_unit = unit_state::absent;
     qdevice_unit qdevice = qdevice_unit::none;
     bool has_relay_drop_in = false;
     std::vector<relay_interface> relay;  // empty unless the relay is wanted

@@ -165,17 +165,6 @@ bool needs_shim(const plan_round& round) {
            (round.adds_device() || (input.wish.is_repair() && !programs.contains("crm")));
 }
 
-void object_to_switch(plan_round& round) {
-    const auto& rule = round.target.service_rule;
-    object_to(missing_members(round.input.cluster), round.plan);
-    const auto names = nodes_that_may_refuse(round.input, rule);
-    object_if(!names.empty(), exit_unsafe,
-              fmt::format("{} may not understand services = \"{}\"; let diskhbd and diskhb-watch "
-                          "of version 0.6.0 or later run there first",
-                          fmt::join(names, ", "), rule),
-              round.plan);
-}
-
 void object_to_additions(plan_round& round) {
     const auto& input = round.input;
     auto& plan = round.plan;
@@ -197,9 +186,8 @@ void object_to_additions(plan_round& round) {
     object_if(
         !plan.steps.back().actions.empty() && !input.host.programs.contains("ocf:diskhb"),
         exit_failed,
-        fmt::format("the agents are missing: install the package diskhb-resource-agents on "
-                    "every node, or {}",
-                    input.wish.standby.value_or(false) ? "leave out --standby" : "add --no-agents"),
+        "the agents are missing: install the package diskhb-resource-agents on every node, or add "
+        "--no-agents",
         plan);
     object_if(
         needs_shim(round) && input.host.qdevice != qdevice_unit::shim, exit_failed,
@@ -209,12 +197,10 @@ void object_to_additions(plan_round& round) {
         plan);
     object_if(input.host.is_in_maintenance || !input.cluster.in_maintenance.empty(), exit_unsafe,
               "a node is in maintenance; run diskhb maintenance off --all first", plan);
-    if (switches_service_rule(input)) {
-        object_to_switch(round);
-    }
     // Only all nodes together can tell the sites apart.
     const bool seeks_sites = plan.places_nodes || (input.wish.has_sites() && !plan.format.empty());
-    if (round.must_reload || round.restarts_rings() || seeks_sites) {
+    if (round.must_reload || round.restarts_rings() || seeks_sites ||
+        switches_service_rule(input)) {
         object_to(missing_members(input.cluster), plan);
     }
     if (round.restarts_rings() || !round.former_rings.empty()) {

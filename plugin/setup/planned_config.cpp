@@ -4,6 +4,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cstring>
+
+#include "plugin/pacemaker/findings/service_check.hpp"
 #include "plugin/quorum/setup/wanted_quorum.hpp"
 #include "plugin/setup/config_edit.hpp"
 #include "plugin/setup/wanted_layout.hpp"
@@ -127,6 +130,16 @@ std::string with_rings(const plan_facts& input, std::string text, const health::
     return text;
 }
 
+std::string with_choice_of_agents(const plan_facts& input, std::string text) {
+    const auto at = text.find(no_agents_line);
+    if (at == std::string::npos && has_declined_agents(input)) {
+        text += std::string(text.ends_with('\n') ? "" : "\n") + no_agents_line;
+    } else if (at != std::string::npos && !input.wish.remove && !has_declined_agents(input)) {
+        text.erase(at, std::strlen(no_agents_line));
+    }
+    return text;
+}
+
 }  // namespace
 
 std::string planned_config(const plan_facts& input, const health::layout& target) {
@@ -148,10 +161,16 @@ std::string planned_config(const plan_facts& input, const health::layout& target
     if (target.service_rule != written.service_rule) {
         text = with_key(text, config.path, "paths", "services", target.service_rule);
     }
+    // Only together with the value that they stand for.
+    if (!input.wish.remove && target.service_rule == planned_service_rule(input)) {
+        for (const auto& key : health::idle_keys_in(config)) {
+            text = without_key(text, config.path, "paths", key);
+        }
+    }
     if (target.has_relay != written.has_relay) {
         text = with_flag(text, config.path, "paths", "relay", target.has_relay);
     }
-    return with_quorum(input, text, written, target);
+    return with_choice_of_agents(input, with_quorum(input, text, written, target));
 }
 
 }  // namespace diskhb::cli

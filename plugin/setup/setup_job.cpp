@@ -202,7 +202,6 @@ class setup_job {
             plan_again();
             test_conf();
             own.has_pacemaker = input_.pacemaker.runs;
-            own.knows_closing = true;
             own.lacks_agents = !input_.host.programs.contains("ocf:diskhb");
             own.conf = input_.conf_text;
             own.drops_device = plan_.next != nullptr;
@@ -269,7 +268,6 @@ class setup_job {
         }
     }
 
-    // Earlier versions do not know these steps, and end at the error of the first.
     void format_anew(const messages& checked) {
         step([&](team_message&) {
             refuse_differences(checked);
@@ -294,25 +292,9 @@ class setup_job {
         }
     }
 
-    // Such a node would write another value, and its daemon would not close its side of the ring.
-    void refuse_older_nodes(const messages& all) const {
-        if (plan_.wanted.service_rule != "close" || !changes_service_rule(input_)) {
-            return;
-        }
-        for (const auto& [node_id, message] : all) {
-            if (!message.knows_closing) {
-                throw setup_error(exit_unsafe,
-                                  names_.at(node_id) +
-                                      " does not understand services = \"close\"; install diskhb "
-                                      "0.6.0 or later there first");
-            }
-        }
-    }
-
     // The node that formats compares itself with all others, and so finds any difference.
     void refuse_differences(const messages& all) const {
         for (const auto& [node_id, message] : all) {
-            // Version 0.2.0 sends neither file nor key.
             if (node_id == own_id_ || message.conf.empty()) {
                 continue;
             }
@@ -340,7 +322,7 @@ class setup_job {
         }
     }
 
-    // In the order that earlier versions expect.
+    // In the order that version 0.6.0 expects.
     word_list told_volumes() const {
         auto all = input_.wish.all_volumes();
         all.insert(all.begin(), input_.wish.volumes.empty() ? 1 : 0, input_.leading_volume());
@@ -360,23 +342,15 @@ class setup_job {
         own.paths_digest = paths_digest_of(input_.wish);
     }
 
-    // Of the volume that another node writes to; empty if it has not told.
-    std::string uuid_on(const team_message& message, unsigned link) const {
-        if (link < message.ring_uuids.size()) {
-            return message.ring_uuids[link];
-        }
-        const auto* const ring = plan_.wanted.ring(link);
-        return ring != nullptr && ring->volume == input_.leading_volume() ? message.volume_uuid
-                                                                          : "";
+    // Of the volume that another node writes to; empty if it has none.
+    static std::string uuid_on(const team_message& message, unsigned link) {
+        return link < message.ring_uuids.size() ? message.ring_uuids[link] : "";
     }
 
     // What another node sees in the place of one of our volumes.
     std::string uuid_in(const team_message& message, const std::string& volume) const {
         const auto all = told_volumes();
         const auto index = static_cast<std::size_t>(std::ranges::find(all, volume) - all.begin());
-        if (index == 0) {
-            return message.volume_uuid;  // all that earlier versions send
-        }
         return index < message.uuids.size() ? message.uuids[index] : "";
     }
 
@@ -405,7 +379,6 @@ class setup_job {
                        ? what
                        : "format the empty volumes that " + names_.at(actor) + " writes to",
                    step([&](team_message& own) {
-                       refuse_older_nodes(round == 0 ? seen : messages());
                        refuse_differences(seen);
                        refuse_misfit(views);
                        if (!plan_.format.empty()) {

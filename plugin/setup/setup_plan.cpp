@@ -67,7 +67,7 @@ bool needs_all(const plan_round& round) {
              (!plan.format.empty() || !input.is_in_config(plan.new_config))));
 }
 
-// Earlier versions compare requests and ranks too.
+// A node of version 0.6.0 compares requests and ranks too.
 std::string request_of(const plan_round& round) {
     const auto& wish = round.input.wish;
     const auto& target = round.target;
@@ -83,9 +83,7 @@ std::string request_of(const plan_round& round) {
                                                              : " --quorum",
                     wish.without_peers ? " --no-peers" : "",
                     wish.without_agents ? " --no-agents" : "", target.has_relay ? " --relay" : "");
-    if (wish.standby) {
-        request += *wish.standby ? " --standby" : " --no-standby";
-    }
+    request += wish.asks_to_close ? " --no-standby" : "";
     if (const auto count = wish.all_volumes().size() + (wish.is_repair() ? 1 : 0); count > 1) {
         request += fmt::format(", {} volumes{}", count, wish.has_sites() ? ", two sites" : "");
     }

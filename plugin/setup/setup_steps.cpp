@@ -7,11 +7,11 @@
 #include <filesystem>
 
 #include "plugin/daemon/maintenance.hpp"
-#include "plugin/host/network_record.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/units.hpp"
 #include "plugin/pacemaker/facts/pacemaker_answer.hpp"
 #include "plugin/pacemaker/findings/cib.hpp"
+#include "plugin/pacemaker/findings/service_check.hpp"
 #include "plugin/pacemaker/setup/agent_removal.hpp"
 #include "plugin/pacemaker/setup/service_plan.hpp"
 #include "plugin/quorum/setup/setup_quorum.hpp"
@@ -49,18 +49,15 @@ std::vector<setup_action> clean_node(const plan_facts& input) {
         {disable},
         {{"systemctl", "disable", "--now", "diskhb-metrics.service", "diskhb-drill.timer"}},
         {{"systemctl", "--quiet", "reset-failed", "diskhb*.service"}, true}};
-    if (input.host.standby_unit != unit_state::absent) {
+    if (input.host.attributes_unit != unit_state::absent) {
         const std::string hook =
             std::filesystem::path(default_pacemaker_helper()).replace_filename("package-hook");
-        actions.insert(actions.begin(), setup_action{{hook, "end-standby"}});
+        actions.insert(actions.begin(), setup_action{{hook, "end-attributes"}});
     }
     std::ranges::move(relay_drop_in_actions(input, false), std::back_inserter(actions));
     std::ranges::move(network_cleanup(input, input.host.interfaces), std::back_inserter(actions));
     actions.push_back({{"rm", "-f", daemon::maintenance_path, input.conf.path + with_suffix,
                         input.conf.path + before_suffix}});
-    if (input.config.root["paths"]["services"]) {
-        actions.push_back({{"rm", "-f", daemon::roles_path(input.wish.socket)}});  // ends a standby
-    }
     actions.push_back(retire_plan(input));
     // Otherwise a later set-up would seal with it, although the authkey may have been revoked.
     if (const auto& key = input.config.key.file; input.seal.has_key) {
@@ -77,7 +74,7 @@ class step_maker {
     explicit step_maker(plan_round& round)
         : round_(round), input_(round.input), plan_(round.plan) {}
 
-    // The nodes of a team count the steps, and one of them may have version 0.4.0. So these lists
+    // The nodes of a team count the steps, and one of them may have version 0.6.0. So these lists
     // cannot grow, and a step without actions is still taken.
     void make() {
         if (!input_.has_cluster) {
@@ -252,7 +249,8 @@ class step_maker {
             step.actions.push_back({command});
         }
         append(step.actions, relay_drop_in_actions(input_, round_.target.has_relay));
-        if ((changes_service_rule(input_) || round_.has(rule_unloaded)) &&
+        if ((changes_service_rule(input_) || round_.has(rule_unloaded) ||
+             !health::idle_keys_in(input_.config).empty()) &&
             input_.host.running_units.contains("diskhbd")) {
             step.actions.push_back(on_unit("reload", "diskhbd"));
         }
@@ -406,28 +404,21 @@ class step_maker {
         if (round_.gaps.lacks("diskhb-watch") || round_.must_reload || round_.restarts_rings()) {
             step.actions = {on_unit("enable", "diskhb-watch"), on_unit("restart", "diskhb-watch")};
         }
-        start_standby(step);
+        start_attributes(step);
         if (round_.adds_device() || round_.is_unfinished()) {
             step.actions.insert(step.actions.begin(), retire_plan(input_));
         }
         return step;
     }
 
-    void start_standby(setup_step& step) {
-        const bool has_agent = !agents_in(input_.pacemaker.cib).types.empty() ||
-                               (!round_.target.agents.empty() && !input_.wish.without_agents);
-        if (!input_.pacemaker.runs || !has_agent) {
-            return;
-        }
-        if (input_.host.standby_unit == unit_state::stopped) {
+    void start_attributes(setup_step& step) const {
+        const bool has_agent =
+            !agents_in(input_.pacemaker.cib).types.empty() || !round_.target.agents.empty();
+        if (input_.pacemaker.runs && has_agent &&
+            input_.host.attributes_unit == unit_state::stopped) {
             step.what =
-                step.actions.empty() ? "start diskhb-standby" : step.what + " and diskhb-standby";
-            step.actions.push_back({{"systemctl", "start", daemon::standby_unit}});
-        } else if (input_.host.standby_unit == unit_state::masked && will_use_standby(input_)) {
-            plan_.notes.push_back(fmt::format(
-                "diskhb-standby is masked, so the ring closes instead; run systemctl unmask {} and "
-                "this again, or add --no-standby",
-                daemon::standby_unit));
+                (step.actions.empty() ? "start" : step.what + " and") + " diskhb-attributes";
+            step.actions.push_back({{"systemctl", "start", daemon::attributes_unit}});
         }
     }
 

@@ -104,8 +104,8 @@ void survey_services(plan_facts& input) {
         calls.push_back({{"systemctl", "is-enabled", unit + ".service"}});
         calls.push_back({{"systemctl", "is-active", unit + ".service"}});
     }
-    calls.push_back({{"systemctl", "is-enabled", daemon::standby_unit}});
-    calls.push_back({{"systemctl", "is-active", daemon::standby_unit}});
+    calls.push_back({{"systemctl", "is-enabled", daemon::attributes_unit}});
+    calls.push_back({{"systemctl", "is-active", daemon::attributes_unit}});
     calls.push_back({{"cibadmin", "--query"}});
     const auto results = daemon::run_programs(calls, std::chrono::seconds(30));
     for (std::size_t index = 0; index < units.size(); ++index) {
@@ -121,10 +121,10 @@ void survey_services(plan_facts& input) {
         }
     }
     const auto& loaded = results[2 * units.size()];
-    input.host.standby_unit = results[2 * units.size() + 1].exit_code == 0 ? unit_state::running
-                              : loaded.exit_code == 0                      ? unit_state::stopped
-                              : loaded.output.starts_with("masked")        ? unit_state::masked
-                                                                           : unit_state::absent;
+    input.host.attributes_unit = results[2 * units.size() + 1].exit_code == 0 ? unit_state::running
+                                 : loaded.exit_code == 0                      ? unit_state::stopped
+                                 : loaded.output.starts_with("masked")        ? unit_state::masked
+                                                                              : unit_state::absent;
     input.pacemaker.runs = results.back().exit_code == 0;
     input.pacemaker.cib = input.pacemaker.runs ? results.back().output : stored_cib();
     input.host.has_relay_drop_in = is_there(relay_drop_in);

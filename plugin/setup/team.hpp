@@ -32,7 +32,7 @@ struct team_message {
     std::vector<std::string> uuids;       // of the volumes that the command names
     std::vector<std::string> ring_uuids;  // by link
     std::uint64_t log_bytes = 0;          // see site_view
-    bool knows_closing = false;           // version 0.6.0 or later
+    bool knows_closing = true;            // version 0.6.0 refuses a partner without it
     bool lacks_agents = false;
     std::vector<unsigned> former_rings;  // their links
     bool has_former_name = false;        // a volume has, so all daemons stop before the format

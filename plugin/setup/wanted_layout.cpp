@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/setup/wanted_layout.hpp"
 
-#include <fmt/format.h>
-
 #include "plugin/pacemaker/findings/cib.hpp"
-#include "plugin/pacemaker/findings/service_check.hpp"
 #include "plugin/paths/keys/path_rules.hpp"
 #include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/quorum/setup/wanted_quorum.hpp"
@@ -23,44 +20,38 @@ bool has_manager(const plan_facts& input) {
     return input.pacemaker.runs || !input.pacemaker.cib.empty() || input.master;
 }
 
-// For a file that lacks the key. What the other nodes have chosen holds for this one too.
-std::string first_service_rule(const plan_facts& input) {
-    for (const auto& theirs : input.others.configs) {
-        if (auto rule = service_rule_in(theirs); !rule.empty()) {
-            return rule;
-        }
+// The value of `services` with which this file means the same to diskhbd without its idle keys.
+// Only a relay tells "move" from "close".
+std::string acting_rule_in(const host_config& config, bool has_relay) {
+    auto written = service_rule_in(config);
+    if (written == name_of(service_rule::move)) {
+        return has_relay ? written : name_of(service_rule::close);
     }
-    if (has_declined_agents(input)) {
-        return {};
-    }
-    const bool stays =
-        input.wish.without_agents || agents_in(input.pacemaker.cib).lets_services_stay;
-    return name_of(stays ? service_rule::stay : service_rule::close);
+    return written == "auto" || config.root["paths"]["max_on_ring_s"] ? name_of(service_rule::close)
+                                                                      : written;
 }
 
 void refuse_idle_choice(const plan_facts& input, const health::layout& wanted) {
-    if (!input.wish.standby) {
+    if (!input.wish.asks_to_close) {
         return;
     }
-    const char* const flag = *input.wish.standby ? "--standby" : "--no-standby";
     if (wanted.rings.empty()) {
-        throw setup_error(exit_config, fmt::format("{} needs a ring; add --volume", flag));
+        throw setup_error(exit_config, "--no-standby needs a ring; add --volume");
     }
     if (!has_manager(input) && wanted.service_rule.empty()) {
         throw setup_error(exit_config,
-                          fmt::format("{} needs Pacemaker or Proxmox VE, but this node has "
-                                      "neither; start Pacemaker, or leave the option out",
-                                      flag));
+                          "--no-standby needs Pacemaker or Proxmox VE, but this node has neither; "
+                          "start Pacemaker, or leave the option out");
     }
 }
 
-// In a repair, an agent that is missing counts as declined, unless services follow the network.
+// A repair brings back no agent where services stay.
 word_list wanted_agents(const plan_facts& input, bool has_device) {
     const bool is_asked = !input.wish.is_repair();
     const bool has_agents = !agents_in(input.pacemaker.cib).types.empty();
     const bool is_new_device = !input.conf.has_our_device() && !input.config.has_quorum;
     word_list types;
-    if (does_without_agents(input)) {
+    if (does_without_agents(input) || has_declined_agents(input)) {
         return types;
     }
     if (is_asked || will_follow_network(input)) {
@@ -139,28 +130,28 @@ bool is_first_setup(const plan_facts& input) {
 }
 
 bool has_declined_agents(const plan_facts& input) {
-    return input.wish.is_repair() && !input.wish.without_agents && !input.master &&
-           !input.host.programs.contains("ocf:diskhb") &&
-           std::ranges::count(agents_in(input.pacemaker.cib).types, "ring") == 0;
-}
-
-bool lacks_service_rule(const plan_facts& input) {
-    return has_manager(input) && !input.config.root["paths"]["services"] &&
-           (!input.wish.volumes.empty() || !input.config.rings.empty());
+    const bool is_noted = input.config.text.value_or("").find(no_agents_line) != std::string::npos;
+    return (input.wish.without_agents || (is_noted && input.wish.is_repair())) &&
+           agents_in(input.pacemaker.cib).types.empty();
 }
 
 std::string planned_service_rule(const plan_facts& input) {
-    auto written = service_rule_in(input.config);
-    if (const auto standby = input.wish.standby) {
-        return !*standby                           ? name_of(service_rule::close)
-               : health::asks_for_standby(written) ? written
-                                                   : name_of(service_rule::by_host);
+    if (input.wish.asks_to_close) {
+        return name_of(service_rule::close);
     }
-    if (!lacks_service_rule(input)) {
-        return written;
+    const bool has_relay = input.wish.relay.value_or(input.config.has_relay());
+    auto rule = acting_rule_in(input.config, has_relay);
+    if (!rule.empty() || !has_manager(input) ||
+        (input.wish.volumes.empty() && input.config.rings.empty())) {
+        return rule;
     }
-    const auto rule = first_service_rule(input);
-    return nodes_that_may_refuse(input, rule).empty() ? rule : "";
+    // What the other nodes have chosen holds for this one too.
+    for (const auto& theirs : input.others.configs) {
+        if (rule = acting_rule_in(theirs, has_relay); !rule.empty()) {
+            return rule;
+        }
+    }
+    return name_of(service_rule::close);
 }
 
 bool changes_service_rule(const plan_facts& input) {
@@ -168,7 +159,7 @@ bool changes_service_rule(const plan_facts& input) {
 }
 
 bool switches_service_rule(const plan_facts& input) {
-    return input.wish.standby && changes_service_rule(input) && !is_first_setup(input);
+    return input.wish.asks_to_close && changes_service_rule(input) && !is_first_setup(input);
 }
 
 bool will_follow_network(const plan_facts& input) {
@@ -176,31 +167,8 @@ bool will_follow_network(const plan_facts& input) {
     return !rule.empty() && rule != name_of(service_rule::stay);
 }
 
-bool will_use_standby(const plan_facts& input) {
-    return health::asks_for_standby(planned_service_rule(input));
-}
-
-// An earlier version refuses the value, and does not do its part for the others. Before the first
-// set-up no daemon can tell; then the team does.
-word_list nodes_that_may_refuse(const plan_facts& input, const std::string& rule) {
-    word_list names;
-    if (!input.host.active_units.contains("diskhbd") && !input.wish.is_repair()) {
-        return names;
-    }
-    for (const auto& node : input.conf.nodes) {
-        const auto note = input.cluster.notes.find(node.node_id);
-        if (note == input.cluster.notes.end() ||
-            !(rule == name_of(service_rule::close) ? note->second.knows_closing
-                                                   : note->second.knows_services)) {
-            names.push_back(input.cluster.name(node.node_id));
-        }
-    }
-    return names;
-}
-
 bool does_without_agents(const plan_facts& input) {
-    return planned_service_rule(input) == name_of(service_rule::close) &&
-           agents_in(input.pacemaker.cib).types.empty() &&
+    return will_follow_network(input) && agents_in(input.pacemaker.cib).types.empty() &&
            (!input.host.programs.contains("ocf:diskhb") || input.others.lack_agents);
 }
 

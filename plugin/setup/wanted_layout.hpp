@@ -15,21 +15,19 @@ health::node_state present_state(const plan_facts& input);
 
 bool is_first_setup(const plan_facts& input);
 
-// Whether the cluster has a manager, and diskhb.toml does not say yet what its services do.
-bool lacks_service_rule(const plan_facts& input);
-// Whether the owner seems to do without the agents, since their package is not installed.
+// Keeps --no-agents for later repairs. It is a comment, since version 0.6.0 refuses a new key.
+inline constexpr const char* no_agents_line =
+    "# --no-agents: while this line is here, a repair creates no resource agents.\n";
+// Whether the cluster has no agents, and the option or that line says that it gets none.
 bool has_declined_agents(const plan_facts& input);
 // The value of the key `services` when the plan has run; empty if it stays unset.
 std::string planned_service_rule(const plan_facts& input);
 bool changes_service_rule(const plan_facts& input);
 // Whether an option changes it for a cluster that has its rings already.
 bool switches_service_rule(const plan_facts& input);
-// Whether that value closes the ring or sets a standby, and whether it sets a standby.
+// Whether that value closes the ring.
 bool will_follow_network(const plan_facts& input);
-bool will_use_standby(const plan_facts& input);
-// The nodes that are not known to accept this value, by name.
-word_list nodes_that_may_refuse(const plan_facts& input, const std::string& rule);
-// Whether the agents are left out, since nothing needs them and some node lacks their package.
+// Whether the agents are left out, since some node lacks their package.
 bool does_without_agents(const plan_facts& input);
 
 }  // namespace diskhb::cli

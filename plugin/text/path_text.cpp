@@ -11,36 +11,18 @@ namespace diskhb::cli {
 
 namespace {
 
-std::string closing_text(const control::services_status& services) {
-    if (!services.closes.value_or(false)) {
+std::string services_text(const control::services_status& services) {
+    if (services.closes.value_or(false)) {
+        const auto doubt = services.no_evidence.value_or("");
+        return fmt::format("the ring closes in a split, unless all clients are still served{}{}",
+                           doubt.empty() ? "" : "; this node could not show that: ", doubt);
+    }
+    if (services.rule == "close" || services.rule == "move") {
         return "the ring stays open in a split, since there are no HA guests to recover";
     }
-    const auto doubt = services.no_evidence.value_or("");
-    return fmt::format("the ring closes in a split, unless all clients are still served{}{}{}",
-                       services.rule == "close" || services.has_ha_guests
-                           ? ""
-                           : ", since diskhb-standby does not act here",
-                       doubt.empty() ? "" : "; this node could not show that: ", doubt);
-}
-
-std::string services_text(const control::services_status& services) {
-    if (services.rule == "close" ||
-        (services.closes.value_or(false) && !services.has_standby_process)) {
-        return closing_text(services);
-    }
-    if (!services.has_standby_process && !services.has_ha_guests && services.would_move) {
-        return "no service would move: neither Pacemaker with diskhb-ring nor an HA guest is seen";
-    }
-    if (services.returns_in_s) {
-        return fmt::format("services may use this node again in {} s, if its network stays steady",
-                           *services.returns_in_s);
-    }
-    if (services.gives_up) {
-        return "services keep off this node until its network is steady, if another can run them";
-    }
-    return fmt::format("services {} if this node is cut off: {}",
-                       services.would_move ? "move" : "stay",
-                       services.rule == "auto" ? services.reason : "diskhb.toml says so");
+    // Hosts without Corosync have "auto".
+    return "services stay if this node is cut off: " +
+           (services.rule == "auto" ? services.reason : "diskhb.toml says so");
 }
 
 }  // namespace

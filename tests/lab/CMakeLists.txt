@@ -305,7 +305,7 @@ add_lab_test(STREAMS 900 setup/test_one_command.py proxmox cloud ipv6 no_ssh at_
 add_lab_test(WAITS 900 setup/test_pvecm.py - --quorum)
 add_lab_test(STREAMS 900 setup/test_second_day.py lun quorum luns sites)
 add_lab_test(ALONE 400 setup/test_slow_array.py)
-add_lab_test(STREAMS 900 setup/test_standby.py IN tools)
+add_lab_test(STREAMS 900 setup/test_services.py IN tools)
 add_lab_test(WAITS 900 setup/test_way_out.py renamed old_conf IN tools)
 add_lab_test(WAITS 900 setup/test_way_out.py sites successor)
 add_lab_test(STREAMS 300 setup/test_without_corosync.py NEEDS root etcd curl)

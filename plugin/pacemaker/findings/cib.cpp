@@ -56,9 +56,6 @@ cib_agents agents_in(const std::string& cib, bool only_of_quorum) {
         for (const auto& prefix : each.values("*/nvpair[@name='prefix']/@value")) {
             prefixes.push_back(prefix + "-");
         }
-        for (const auto& value : each.values("*/nvpair[@name='follow']/@value")) {
-            found.lets_services_stay |= is_false(value);
-        }
     }
     if (!found.primitives.empty()) {
         found.dependant = first_dependant(root, found.ids, prefixes);

@@ -25,7 +25,6 @@ struct cib_agents {
     bool has_admission = false;
     bool is_opt_in = false;  // a resource runs only where a constraint allows it
     bool has_former_rules = false;
-    bool lets_services_stay = false;  // the owner has set follow=false
 };
 cib_agents agents_in(const std::string& cib, bool only_of_quorum = false);
 

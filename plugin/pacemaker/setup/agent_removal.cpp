@@ -51,7 +51,7 @@ std::vector<setup_action> delete_agents(const plan_facts& input, bool is_all) {
     if (is_all && agents.has_admission) {
         remove(fmt::format("//constraints/*[@id='{}']", admission_id));
     }
-    // diskhb-standby would end it too, but may not run on that node.
+    // A standby of version 0.6.0, whose node may run no unit that would end it.
     if (const auto ours = fmt::format(
             "//transient_attributes/*/nvpair[@name='standby'][@value='{}']", model::our_standby);
         is_all && model::xml_node(input.pacemaker.cib).has(ours)) {

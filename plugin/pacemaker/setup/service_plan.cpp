@@ -2,10 +2,8 @@
 #include "plugin/pacemaker/setup/service_plan.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "plugin/pacemaker/findings/cib.hpp"
-#include "plugin/pacemaker/findings/service_check.hpp"
 #include "plugin/setup/wanted_layout.hpp"
 #include "plugin/status/findings/warnings.hpp"
 
@@ -59,30 +57,15 @@ setup_action create_agent(const std::string& type) {
 
 double seconds_of(std::chrono::duration<double> time) { return time.count(); }
 
-std::string price_of_standby(const plan_facts& input, const ringd::path_rules& rules) {
-    const net::network_use& use = input.host.network_use;
-    const bool can_fence = property_against_stonith(input.pacemaker.cib).empty();
-    return fmt::format(
-        "{}A node that loses the network of its clients goes into standby after {:.1f} s. If its "
-        "resources take over {} s to stop, it {}. A failover then takes up to about {:.0f} s "
-        "longer than today (stop_deadline_s + {} + 2 s), plus any start that is running. Where "
-        "the standby cannot act, the ring closes, and the cluster fails over as it does today.",
-        use.users == net::port_users::clients
-            ? fmt::format("Clients use Corosync's network, since {}. ", use.reason)
-            : "",
-        seconds_of(rules.cut_off_wait()), rules.stop_deadline.count(),
-        can_fence ? "is fenced" : "leaves, which risks the same split brain as without diskhb",
-        seconds_of(rules.stop_deadline + rules.cut_off_wait()) + 2,
-        rules.cut_off_after ? "cut_off_after_s" : "token + consensus");
-}
-
 word_list price_of_closing(const plan_facts& input, const ringd::path_rules& rules) {
     const double wait_s = seconds_of(rules.token + rules.consensus);
     word_list price{
         fmt::format("If the network fails but clients still reach {}, nothing moves.",
                     input.master ? "the HA guests" : "the services"),
         fmt::format("If not, or in doubt, the ring closes within 2 s, and {} acts as today.",
-                    input.master ? "the watchdog" : "Pacemaker"),
+                    input.master                                           ? "the watchdog"
+                    : input.pacemaker.cib.empty() && !input.pacemaker.runs ? "the cluster"
+                                                                           : "Pacemaker"),
         fmt::format("After a reboot of the switch, the ring waits {:.1f} s for each further port.",
                     wait_s),
         fmt::format("A later port delays the failover by that wait, {:.1f} s again, and a stop.",
@@ -93,19 +76,13 @@ word_list price_of_closing(const plan_facts& input, const ringd::path_rules& rul
     return price;
 }
 
-// Proxmox VE has no standby.
-bool sets_standby(const plan_facts& input, const ringd::path_rules& rules) {
-    return rules.moves_services() && !input.master;
-}
-
 word_list price_of_rule(const plan_facts& input, const ringd::path_rules& rules) {
     if (!will_follow_network(input)) {
         return {"Services stay on a node that has lost its network."};
     }
     const net::network_use& use = input.host.network_use;
-    auto price = sets_standby(input, rules) ? word_list{price_of_standby(input, rules)}
-                                            : price_of_closing(input, rules);
-    if (use.users == net::port_users::nodes_alone && rules.services != ringd::service_rule::move) {
+    auto price = price_of_closing(input, rules);
+    if (use.users == net::port_users::nodes_alone) {
         price.push_back(
             fmt::format("Services stay if only Corosync's network fails, since {}.", use.reason));
     }
@@ -159,33 +136,21 @@ setup_step agent_step(const plan_facts& input, const word_list& wanted, bool has
 void describe_services(const plan_facts& input, const ringd::path_rules& rules, setup_plan& plan) {
     if (changes_service_rule(input)) {
         std::ranges::move(price_of_rule(input, rules), std::back_inserter(plan.price));
-        std::ranges::transform(health::service_warnings(
-                                   {input.conf, rules, input.host.network_use, input.pacemaker.cib,
-                                    input.master.has_value(), plan.wanted.has_relay}),
-                               std::back_inserter(plan.notes), &finding::line);
-    } else if (lacks_service_rule(input) && has_declined_agents(input)) {
-        plan.notes.emplace_back(
-            "services stay on a node that has lost its network; add --no-standby to close the ring "
-            "to such a node, or --no-agents to keep it so");
-    } else if (lacks_service_rule(input)) {
-        plan.notes.push_back(fmt::format(
-            "services do not follow the network yet; run this again when diskhbd and diskhb-watch "
-            "of version 0.6.0 or later run on {}",
-            fmt::join(nodes_that_may_refuse(input, name_of(ringd::service_rule::close)), ", ")));
-    } else if (rules.services == ringd::service_rule::unset && !rules.on_ring_most &&
-               plan.new_conf != input.conf_text && is_first_setup(input)) {
+        if (const auto race = health::fence_race_warning(input.conf, rules, input.pacemaker.cib);
+            race && !input.master) {
+            plan.notes.push_back(race->line());
+        }
+    } else if (planned_service_rule(input).empty() && plan.new_conf != input.conf_text &&
+               is_first_setup(input)) {
         plan.price.emplace_back(
-            "If the network fails, no node leaves, and services stay (see max_on_ring_s).");
+            "If the network fails, no node leaves, and services stay (see services in "
+            "diskhb.toml(5)).");
     }
     if (input.pacemaker.runs && !input.wish.is_repair() && !input.wish.without_agents &&
         does_without_agents(input)) {
         plan.notes.push_back(
             health::no_agents_warning("a node lacks the package diskhb-resource-agents").line());
     }
-    auto keys = health::service_keys_in(input.config);
-    keys.rule = name_of(rules.services);
-    std::ranges::transform(health::check_idle_keys(keys, input.master.has_value()),
-                           std::back_inserter(plan.notes), &finding::line);
     if (will_follow_network(input) && !input.pacemaker.effect_of_rules.empty()) {
         plan.notes.push_back(health::former_rules_warning(input.pacemaker.effect_of_rules).line());
     }

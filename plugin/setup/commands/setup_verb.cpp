@@ -35,6 +35,7 @@ struct setup_command : setup_wish {
     bool all = false;
     bool local = false;
     bool together = false;
+    bool standby = false;
     bool json = false;
 };
 
@@ -87,9 +88,13 @@ void refuse_bad_options(const setup_command& command) {
     if (command.pcs + command.crm + command.check > 1) {
         throw setup_error(exit_usage, "choose at most one of --pcs, --crm and --check");
     }
-    if (command.check && command.standby) {
+    if (command.standby) {
         throw setup_error(exit_usage,
-                          "--check changes nothing; leave it out to choose the standby");
+                          "--standby: diskhb has no standby, and closes the ring instead; leave "
+                          "the option out");
+    }
+    if (command.check && command.asks_to_close) {
+        throw setup_error(exit_usage, "--check changes nothing; leave it out to use --no-standby");
     }
     for (const auto& word : arguments_of(command)) {
         if (printable(word) != word) {
@@ -486,21 +491,15 @@ void add_traffic_options(CLI::App& command, setup_wish& wish) {
         ->excludes("--no-relay", "--no-peers");
 }
 
-void add_service_options(CLI::App& command, setup_wish& wish) {
-    command.add_flag("--no-agents", wish.without_agents,
-                     "do not set up resource agents; a new ring then never closes");
+void add_service_options(CLI::App& command, setup_command& options) {
+    command.add_flag("--no-agents", options.without_agents,
+                     "do not set up resource agents, also in later repairs");
+    // The RPM of version 0.6.0 looks for this name in the help during an upgrade.
     command
-        .add_flag_callback(
-            "--no-standby", [&wish] { wish.standby = false; },
-            "close the ring to a node that has lost its clients (default)")
-        ->disable_flag_override()
-        ->excludes("--no-agents");
-    command
-        .add_flag_callback(
-            "--standby", [&wish] { wish.standby = true; },
-            "put such a node into standby instead, which can spare it a fencing")
-        ->disable_flag_override()
-        ->excludes("--no-standby", "--no-agents");
+        .add_flag("--no-standby", options.asks_to_close,
+                  "set services = \"close\", the default, in place of another value")
+        ->disable_flag_override();
+    command.add_flag("--standby", options.standby, "")->group("");
 }
 
 void add_volume_options(CLI::App& command, setup_command& options) {
@@ -527,7 +526,7 @@ void group_options(CLI::App& command) {
         {"For a quorum disk, and for two sites",
          {"--copy-to", "--receive", "--quorum-volume", "--quorum"}},
         {"For what a lost network does",
-         {"--no-agents", "--no-standby", "--standby", "--no-peers", "--no-relay"}},
+         {"--no-agents", "--no-standby", "--no-peers", "--no-relay"}},
         {"Rarely needed",
          {"--keep-timers", "--local", "--json", "--interface", "--link", "--network", "--seconds",
           "--corosync", "--config", "--socket", "--pcs", "--crm", "--check"}}};
@@ -586,7 +585,7 @@ verb add_setup(CLI::App& app) {
     command->add_flag("--together", options->together, "")->group("");
     remove->excludes("--check", "--copy-to", "--receive", "--quorum-volume", "--interface",
                      "--link", "--network", "--quorum", "--no-agents", "--no-peers", "--relay",
-                     "--no-relay", "--standby", "--no-standby");
+                     "--no-relay", "--no-standby");
     group_options(*command);
     command->footer(
         "Example:\n"

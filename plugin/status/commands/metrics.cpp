@@ -278,12 +278,8 @@ void add_node_actions(const sampler& out, const std::vector<control::episode>& e
     in_force("ring_closed", "Whether diskhb keeps the ring closed because of the node.",
              ring_closed);
     latest("ring_closed", "When diskhb last closed the ring because of the node.", ring_closed);
-    in_force("standby", "Whether the node is in a standby of diskhb.", standby);
-    latest("standby", "When diskhb last put the node into standby.", standby);
     in_force("fencing", "Whether Pacemaker is fencing the node, at anybody's request.", fencing);
-    latest("fenced",
-           "When the node was last fenced; the reason is deadline if diskhb asked for it.", fencing,
-           episode_end::over);
+    latest("fenced", "When the node was last fenced.", fencing, episode_end::over);
     latest("fencing_failed", "When an attempt to fence the node last failed.", fencing,
            episode_end::failed);
 }

@@ -14,8 +14,7 @@
 namespace diskhb::cli {
 
 // A status is unset if its daemon is not responding, or was not queried. `in_maintenance` is the
-// name of this node, and unset unless the node is in maintenance. diskhbd has no `episodes` before
-// version 0.6.0.
+// name of this node, and unset unless the node is in maintenance.
 std::string metrics_text(const std::optional<control::ring_daemon_status>& ring,
                          const std::optional<control::episodes_reply>& episodes,
                          const std::optional<control::quorum_daemon_status>& quorum,

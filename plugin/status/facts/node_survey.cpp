@@ -20,10 +20,11 @@
 #include "plugin/firewall/firewall_reader.hpp"
 #include "plugin/firewall/peer_obstacles.hpp"
 #include "plugin/host/corosync_answer.hpp"
-#include "plugin/host/network_record.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/service_account.hpp"
+#include "plugin/host/units.hpp"
 #include "plugin/pacemaker/facts/service_survey.hpp"
+#include "plugin/pacemaker/findings/cib.hpp"
 #include "plugin/pacemaker/findings/service_check.hpp"
 #include "plugin/pacemaker/findings/stonith_check.hpp"
 #include "plugin/quorum/keys/quorum_config.hpp"
@@ -265,16 +266,11 @@ void look_at_key(const volume_key& key, setup_check_facts& input) {
 
 void look_at_services(const host_config& config, setup_check_facts& input) {
     const auto found = std::back_inserter(input.of_host);
-    const auto keys = health::service_keys_in(config);
-    std::ranges::move(health::check_idle_keys(keys, input.has_master), found);
+    std::ranges::move(health::check_idle_keys(config), found);
     if (input.status && input.status->paths && input.status->paths->services) {
         const auto& services = *input.status->paths->services;
-        const bool has_pacemaker = is_pacemaker_running();
-        const auto agents = services.rule.empty() ? agents_in(stored_cib()) : cib_agents();
-        std::ranges::move(health::check_services(services, has_pacemaker, agents), found);
-        std::ranges::move(health::service_notes(services, has_pacemaker), found);
-        std::ranges::move(health::check_older_nodes(services, input.status->rings), found);
-        const bool needs_fencing = services.would_move || services.rule == "close";
+        std::ranges::move(health::service_notes(services), found);
+        const bool needs_fencing = !services.rule.empty() && services.rule != "stay";
         if (const auto off = health::check_stonith(needs_fencing ? stored_cib() : "")) {
             input.of_host.push_back(*off);
         }
@@ -373,22 +369,19 @@ void add_warnings(const host_config& config, setup_check_facts& input) {
     }
     const auto& rules = *input.rules;
     const auto cib = stored_cib();
-    const auto use = rules.moves_services() && input.links
-                         ? survey_network_use(config, *input.links, cib)
-                         : net::network_use();
-    std::ranges::move(health::service_warnings(
-                          {input.conf, rules, use, cib, input.has_master, config.has_relay()}),
-                      std::back_inserter(found));
+    if (const auto race = health::fence_race_warning(input.conf, rules, cib);
+        race && !input.has_master) {
+        found.push_back(*race);
+    }
     const auto agents = agents_in(cib);
-    const bool closes = rules.services == ringd::service_rule::close;
+    const bool closes = rules.services != ringd::service_rule::stay;
     if (closes && !cib.empty() && agents.types.empty()) {
         found.push_back(health::no_agents_warning(""));
     }
-    const std::string unit_folder = fs::path(daemon::standby_memory_path).parent_path();
-    if (!agents.types.empty() && !exists_anywhere({unit_folder.c_str()})) {
+    if (!agents.types.empty() && !exists_anywhere({daemon::attributes_folder})) {
         found.push_back(health::stopped_unit_warning());
     }
-    if (agents.has_former_rules && (closes || rules.moves_services())) {
+    if (agents.has_former_rules && closes) {
         found.push_back(health::former_rules_warning(""));
     }
 }

@@ -7,7 +7,6 @@
 #include <algorithm>
 
 #include "diskhb/error.hpp"
-#include "format/program_version.hpp"
 #include "plugin/control/answers.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/corosync/node_paths.hpp"
@@ -289,8 +288,6 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
     note_relay(status, note);
     note.lost_links = lost_links_of(status, links);
     if (status.paths) {
-        note.knows_services = status.paths->services.has_value();
-        note.knows_closing = format::pack_version(status.version) >= format::pack_version("0.6.0");
         std::ranges::copy(status.paths->failures, std::back_inserter(note.problems));
     }
     for (const auto& other : links.others) {

@@ -46,16 +46,6 @@ std::optional<finding> finding_for(const health::gap& gap, const setup_check_fac
         case sites_unloaded:
             return finding{error, "diskhb.toml has other nodes at the sites than diskhbd",
                            run_setup_text, "ring"};
-        case rule_unloaded:
-        case relay_differs:
-            // From version 0.6.0 on, diskhbd tells its settings, and all of them are compared.
-            if (!input.status || input.status->settings) {
-                return std::nullopt;
-            }
-            return finding{finding::severity::advice,
-                           fmt::format("diskhb.toml has another value for {} than diskhbd",
-                                       gap.kind == rule_unloaded ? "services" : "relay"),
-                           run_setup_text};
         case table_unwritten:
             return of_quorum(
                 "diskhb.toml has no [quorum], but corosync.conf has the quorum device");
@@ -74,6 +64,8 @@ std::optional<finding> finding_for(const health::gap& gap, const setup_check_fac
         case device_unwritten:
         case device_unloaded:
         case ring_stale:
+        case rule_unloaded:  // compare_with_daemon() tells these two
+        case relay_differs:
             break;
     }
     return std::nullopt;

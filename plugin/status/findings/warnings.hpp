@@ -10,21 +10,14 @@
 
 #include "plugin/control/finding.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
-#include "plugin/net/network_use.hpp"
 #include "plugin/paths/keys/path_rules.hpp"
 
 namespace diskhb::health {
 
-struct service_facts {
-    const corosync::corosync_conf& conf;
-    const ringd::path_rules& rules;
-    const net::network_use& use;  // needed only for a standby
-    const std::string& cib;       // empty if it is unknown
-    bool is_proxmox = false;
-    bool has_relay = false;
-};
-// The risks of the chosen value of `services`.
-std::vector<finding> service_warnings(const service_facts& facts);
+// For two nodes under Pacemaker that could each fence the other when the ring closes. `cib` is
+// empty if it is unknown.
+std::optional<finding> fence_race_warning(const corosync::corosync_conf& conf,
+                                          const ringd::path_rules& rules, const std::string& cib);
 
 // For two nodes of which neither has quorum alone.
 std::optional<finding> pair_warning(const corosync::corosync_conf& conf);
@@ -33,7 +26,7 @@ std::optional<finding> pair_warning(const corosync::corosync_conf& conf);
 finding faulty_network_warning();
 // For a Pacemaker without the agents of diskhb. `cause` may be empty.
 finding no_agents_warning(const std::string& cause);
-// For a Pacemaker with those agents, while diskhb-standby does not run.
+// For a Pacemaker with those agents, while diskhb-attributes does not run.
 finding stopped_unit_warning();
 // For location rules of version 0.3.0 beside the key `services`. `effect`: what Pacemaker would do
 // without them; empty if that is nothing, or unknown.

@@ -21,7 +21,7 @@ std::optional<control::node_record> ask_for_record(const std::string& socket,
         return read_node_record(
             control::control_client(socket).demand(request, own_record_timeout));
     } catch (const setup_error&) {
-        return std::nullopt;  // it is stopped, hangs or is of an earlier version
+        return std::nullopt;  // it is stopped, or hangs
     }
 }
 

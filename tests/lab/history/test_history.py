@@ -53,7 +53,7 @@ def saved(node):
 
 
 def tell_action(node, name, has_ended):
-    """Tells diskhbd of a fencing of n1, as diskhb-standby does."""
+    """Tells diskhbd of a fencing of n1, as diskhb-attributes does."""
     now_ms = int(time.time() * 1000)
     episode = {"id": name, "kind": "fencing", "reason": "not_ours", "node": 1, "others": [2], "began_ms": now_ms - 10,
                **({"ended_ms": now_ms, "end": "over"} if has_ended else {})}

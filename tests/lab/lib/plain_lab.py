@@ -124,7 +124,7 @@ def install_programs(lab, has_pacemaker=False):
     shells.prepare(lab, stand_ins=("systemctl",))
     if has_pacemaker and not lab.has_earlier_daemons:
         for node in lab.nodes:
-            systemd.install_standby(node)
+            systemd.install_attributes(node)
 
 
 def diskhb(node, *words):

@@ -43,7 +43,7 @@ if [ -e /lib/systemd/system/corosync-qdevice.service ]; then
     rm /run/host-units/corosync-qdevice.service
     mount --bind /run/host-units /lib/systemd/system
 fi
-for unit in diskhbd diskhb-quorumd diskhb-copyd diskhb-watch diskhb-standby; do
+for unit in diskhbd diskhb-quorumd diskhb-copyd diskhb-watch diskhb-attributes; do
     install -m 644 {units}/$unit.service /etc/systemd/system/
 done
 ln -sf {diskhbd} /usr/sbin/diskhbd

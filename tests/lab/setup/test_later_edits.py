@@ -72,25 +72,21 @@ def pacemaker(lab, report):
     manager.configure("property stonith-enabled=false")
     lab.install(True)
     add_shim(lab)
-    done = diskhb(first, "setup", "--volume", lab.volume.path(first), "--seconds", "0", "--standby", "--quorum=tie-breaker", "--apply")
+    done = diskhb(first, "setup", "--volume", lab.volume.path(first), "--seconds", "0", "--quorum=tie-breaker", "--apply")
     report.check(done.returncode == 0, done.stdout + done.stderr)
-    expect(first, "!may need more")
-    report.step("a service that is slow to stop")
-    manager.configure("op_defaults timeout=2min", "primitive db ocf:pacemaker:Dummy", "primitive quick ocf:pacemaker:Dummy op stop timeout=20s")
-    expect(first, "note: db (timeout 120 s) may need more than 10 s to stop")
 
     report.step("keys on one node")
-    edit = ["sed", "-i", "-e", "/^services/a stop_deadline_s = 120", "-e", "/^.quorum.$/a tie_breaker = 'highest'", TOML]
+    edit = ["sed", "-i", "-e", "s/^services.*/services = 'stay'/", "-e", "/^.quorum.$/a tie_breaker = 'highest'", TOML]
     second.run(edit)
-    expect(first, 'on n2 has paths.stop_deadline_s = 120 and quorum.tie_breaker = "highest", but here paths.stop_deadline_s = 10 and')
+    expect(first, 'on n2 has paths.services = "stay" and quorum.tie_breaker = "highest", but here paths.services = "close" and')
     expect(first, 'n2: diskhb.toml has quorum.tie_breaker = "highest", but diskhb-quorumd runs with')
-    expect(first, "n2: diskhb.toml has paths.stop_deadline_s = 120, but diskhbd runs with")
+    expect(first, 'n2: diskhb.toml has paths.services = "stay", but diskhbd runs with')
     report.step("keys on both, and in force")
     first.run(edit)
     for node in lab.nodes:
         node.run(["sh", "-ec", "systemctl reload diskhbd; systemctl restart diskhb-quorumd"])
         expect(node, "!advice: diskhb.toml has")
-    for words in ("!diskhb.toml on", "!runs with", "!may need more"):
+    for words in ("!diskhb.toml on", "!runs with"):
         expect(first, words)
 
 

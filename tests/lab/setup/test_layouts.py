@@ -202,7 +202,7 @@ class ServiceSites(ServiceLab, MirroredSites):
 
 
 def arrays(lab, report):
-    lab.set_up(options=["--standby"])
+    lab.set_up()
     home, other = lab.active(), lab.passive()
     wait_status(home, "^protected")
     settle(lab)

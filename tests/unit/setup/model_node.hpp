@@ -166,8 +166,7 @@ class model_node {
         for (const auto& node : input.conf.nodes) {
             cluster.names[node.node_id] = node.name;
             votes.members[node.node_id] = 1;
-            cluster.notes[node.node_id].knows_services = true;
-            cluster.notes[node.node_id].knows_closing = true;
+            cluster.notes[node.node_id];
             auto& view = cluster.views[node.node_id];
             view.corosync = watch::corosync_state::running;
             for (const auto& other : input.conf.nodes) {

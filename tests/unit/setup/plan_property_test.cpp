@@ -9,6 +9,7 @@
 
 #include "model_node.hpp"
 #include "plugin/ring/setup/ring_place.hpp"
+#include "plugin/setup/config_edit.hpp"
 
 namespace diskhb::cli::plan_property_tests {
 namespace {
@@ -124,9 +125,12 @@ class story {
     }
 
     void change_rule() {
-        command.standby = !one_in(3);
-        expected.rule = command.standby == true ? "auto" : "close";
-        expected.has_agents = true;
+        command.asks_to_close = true;
+        expected.rule = "close";
+        if (node.files.contains(model_node::config_path)) {
+            auto& text = node.files.at(model_node::config_path);
+            text = with_key(text, "d.toml", "paths", "services", one_in(3) ? "stay" : "auto");
+        }
     }
 
     void choose_command() {

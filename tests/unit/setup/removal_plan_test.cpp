@@ -78,7 +78,7 @@ TEST_F(removal_test, stops_the_daemons_of_a_node_that_has_lost_its_file) {
     EXPECT_FALSE(plan_for(input).changes_anything());
 }
 
-TEST_F(removal_test, ends_our_standby_and_its_unit_but_not_the_standby_of_the_owner) {
+TEST_F(removal_test, ends_the_unit_and_a_standby_of_0_6_0_but_not_the_standby_of_the_owner) {
     const auto actions_with = [&](const std::string& standby) {
         input.pacemaker.cib =
             "<cib><transient_attributes><instance_attributes><nvpair name='standby' value='" +
@@ -86,10 +86,10 @@ TEST_F(removal_test, ends_our_standby_and_its_unit_but_not_the_standby_of_the_ow
         return actions_of(plan_for(input));
     };
     EXPECT_THAT(actions_with("on"), testing::Not(HasSubstr("standby")));
-    input.host.standby_unit = unit_state::running;
+    input.host.attributes_unit = unit_state::running;
     EXPECT_THAT(actions_with("Y"),
                 testing::ContainsRegex("cibadmin --delete-all [^\n]*standby.*package-hook "
-                                       "end-standby\nsystemctl disable --now"));
+                                       "end-attributes\nsystemctl disable --now"));
 }
 
 TEST_F(removal_test, bars_minorities_before_any_file_loses_the_device) {

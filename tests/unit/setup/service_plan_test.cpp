@@ -17,7 +17,7 @@ plan_facts new_cluster(unsigned nodes = 3) {
     auto input = plain_cluster(nodes);
     input.wish.with_quorum = false;
     input.pacemaker.runs = true;
-    input.host.standby_unit = unit_state::stopped;
+    input.host.attributes_unit = unit_state::stopped;
     return input;
 }
 
@@ -37,10 +37,6 @@ plan_facts running_with(const std::string& rule) {
         input.config = with_rule(input.config, rule);
     }
     input.running.service_rule = rule;
-    for (const auto& [node_id, name] : input.cluster.names) {
-        auto& note = input.cluster.notes[node_id];
-        note.knows_services = note.knows_closing = true;
-    }
     return input;
 }
 
@@ -66,22 +62,20 @@ TEST(service_plan, closes_by_default_and_names_both_exceptions) {
     auto input = new_cluster(2);
     EXPECT_EQ(rule_of(input), "close");
     EXPECT_THAT(words_of(input), AllOf(HasSubstr("closes within 2 s"), HasSubstr("6.6 s again"),
-                                       Not(HasSubstr("standby")), Not(HasSubstr("stay joined"))));
+                                       Not(HasSubstr("stay joined"))));
     input.wish.with_quorum = true;
     EXPECT_THAT(words_of(input), HasSubstr("stay joined"));
 }
 
-TEST(service_plan, closes_on_proxmox_whatever_the_mode) {
+TEST(service_plan, closes_on_proxmox) {
     auto input = new_cluster();
     input.pacemaker.runs = false;
     input.master = input.conf;
     EXPECT_EQ(rule_of(input), "close");
-    input.wish.standby = true;
-    EXPECT_EQ(rule_of(input), "auto");
     EXPECT_THAT(words_of(input), AllOf(HasSubstr("HA guests"), HasSubstr("closes within 2 s")));
 }
 
-TEST(service_plan, needs_the_agents_only_for_the_standby) {
+TEST(service_plan, closes_without_the_package_of_the_agents) {
     auto input = new_cluster();
     input.others.lack_agents = true;
     EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("cibadmin")));
@@ -90,10 +84,23 @@ TEST(service_plan, needs_the_agents_only_for_the_standby) {
     EXPECT_EQ(rule_of(input), "close");
     EXPECT_EQ(obstacle_of(input), "");
     EXPECT_THAT(actions_of(plan_for(input)),
-                AllOf(Not(HasSubstr("cibadmin")), Not(HasSubstr("standby"))));
+                AllOf(Not(HasSubstr("cibadmin")), Not(HasSubstr("diskhb-attributes"))));
     EXPECT_THAT(words_of(input), HasSubstr("diskhb-resource-agents"));
-    input.wish.standby = true;
-    EXPECT_THAT(obstacle_of(input), HasSubstr("or leave out --standby"));
+}
+
+TEST(service_plan, closes_without_agents_and_a_repair_does_not_bring_them) {
+    auto input = new_cluster();
+    input.wish.without_agents = true;
+    EXPECT_EQ(rule_of(input), "close");
+    EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("cibadmin")));
+    input = after(input, plan_for(input));
+    input.wish.without_agents = false;
+    auto repair = input;
+    repair.wish.volumes.clear();
+    EXPECT_EQ(actions_of(plan_for(repair)), "");
+    EXPECT_THAT(actions_of(plan_for(input)), HasSubstr("<clone")) << "--volume asks for them";
+    repair.config = parse_host_config(plan_for(input).new_config, "d.toml");
+    EXPECT_THAT(actions_of(plan_for(repair)), HasSubstr("<clone")) << "they were lost";
 }
 
 TEST(service_plan, recommends_the_tie_breaker_to_two_nodes_that_could_both_fence) {
@@ -108,79 +115,85 @@ TEST(service_plan, recommends_the_tie_breaker_to_two_nodes_that_could_both_fence
     EXPECT_THAT(words_of(input), Not(advice));
 }
 
-TEST(service_plan, never_changes_the_mode_in_a_repair) {
-    for (const char* const rule : {"auto", "move", "stay", "close"}) {
-        auto input = running_with(rule);
-        EXPECT_EQ(rule_of(input), rule);
-        EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("reload"))) << rule;
-        input.wish.volumes = {"/dev/q"};
-        EXPECT_EQ(rule_of(input), rule);
+// The text of [paths] after a repair.
+std::string repaired(const std::string& paths) {
+    const std::string ring = "[[ring]]\nlink = 1\nvolume = '/dev/q'\npeers = true\n";
+    const bool has_head = paths.starts_with('[');
+    auto input = running_with("close");
+    input.config = parse_host_config(has_head ? ring + paths : paths + ring, "d.toml");
+    const auto plan = plan_for(input);
+    EXPECT_FALSE(plan.needs_all) << "a node of version 0.6.0 would have nothing to do";
+    auto text = plan.new_config;
+    if (text != input.config.text) {
+        EXPECT_THAT(actions_of(plan), HasSubstr("reload diskhbd")) << paths;
+    }
+    return text.erase(text.find(ring), ring.size());
+}
+
+TEST(service_plan, writes_what_the_file_acts_as_and_removes_the_idle_keys) {
+    for (const std::string keys :
+         {"services = 'auto'", "services = 'move'", "max_on_ring_s = 60", "stop_deadline_s = 5",
+          "services = 'stay'\nmax_on_ring_s = 60", "services = \"close\"\ncut_off_after_s = 3"}) {
+        EXPECT_EQ(repaired("[paths]\n" + keys + "\n"), "[paths]\nservices = \"close\"\n") << keys;
+    }
+    for (const std::string kept :
+         {"[paths]\nservices = 'stay'\n", "[paths]\nrelay = true\nservices = 'move'\n"}) {
+        EXPECT_EQ(repaired(kept), kept);
+        EXPECT_EQ(repaired(kept + "stop_deadline_s = 5\n"), kept);
     }
 }
 
-TEST(service_plan, switches_all_nodes_together_and_makes_what_the_standby_needs) {
-    auto input = running_with("close");
-    const auto plain = plan_for(input).request;
-    input.wish.standby = true;
-    const auto plan = plan_for(input);
-    EXPECT_EQ(rule_of(input), "auto");
-    EXPECT_TRUE(plan.needs_all);
-    EXPECT_NE(plan.request, plain);
-    EXPECT_THAT(actions_of(plan),
-                testing::ContainsRegex("toml\n.*reload diskhbd.*start diskhb-standby.*<clone"));
-    EXPECT_THAT(words_of(input), HasSubstr("stop_deadline_s + token + consensus + 2 s"));
-    input = running_with("move");
-    input.wish.standby = true;
-    EXPECT_EQ(rule_of(input), "move");
-    input.wish.standby = false;
-    EXPECT_EQ(rule_of(input), "close");
-    EXPECT_TRUE(plan_for(input).needs_all);
+TEST(service_plan, keeps_comments_and_layout) {
+    EXPECT_EQ(repaired("[paths] # a\n# b\nstop_deadline_s = 5 # c\n\n  services='auto'\t# d\r\n"),
+              "[paths] # a\n# b\n# c\n\n  services=\"close\"\t# d\r\n");
+    EXPECT_EQ(repaired("paths.services = 'auto'\npaths.cut_off_after_s = 3\n"),
+              "paths.services = \"close\"\n");
 }
 
-TEST(service_plan, finishes_a_switch_that_was_interrupted_before_the_reload) {
-    auto input = running_with("close");
-    input.running.service_rule = "auto";
-    input.host.programs.erase("ocf:diskhb");
-    EXPECT_EQ(actions_of(plan_for(input)), "systemctl reload diskhbd.service\n");
-}
-
-TEST(service_plan, writes_close_only_when_all_nodes_understand_it) {
+TEST(service_plan, lets_a_time_limit_close_the_ring_under_any_manager) {
     auto input = running_with("");
-    EXPECT_EQ(rule_of(input), "close");
-    input.cluster.notes[3].knows_closing = false;
+    input.pacemaker.runs = false;
     EXPECT_EQ(rule_of(input), "");
-    EXPECT_THAT(words_of(input), HasSubstr("0.6.0 or later run on n3"));
-    input.config = with_rule(input.config, "auto");
-    input.wish.standby = false;
-    EXPECT_THAT(obstacle_of(input), HasSubstr("n3 may not understand services = \"close\""));
+    input.config =
+        parse_host_config(input.config.text.value_or("") + "max_on_ring_s = 60\n", "d.toml");
+    EXPECT_EQ(rule_of(input), "close");
+}
+
+TEST(service_plan, switches_all_nodes_together) {
+    auto input = running_with("stay");
+    const auto plain = plan_for(input).request;
+    input.wish.asks_to_close = true;
+    const auto plan = plan_for(input);
+    EXPECT_EQ(rule_of(input), "close");
+    EXPECT_TRUE(plan.needs_all);
+    EXPECT_EQ(plan.request, plain + " --no-standby");
+    EXPECT_THAT(actions_of(plan),
+                testing::ContainsRegex("toml\n.*reload diskhbd.*start diskhb-attributes.*<clone"));
     input.cluster.votes = vote_count{{{1, 1}, {2, 1}}, 2};
     EXPECT_THAT(obstacle_of(input), HasSubstr("n3 is not a member"));
 }
 
+TEST(service_plan, finishes_a_switch_that_was_interrupted_before_the_reload) {
+    auto input = running_with("close");
+    input.running.service_rule = "stay";
+    input.host.programs.erase("ocf:diskhb");
+    EXPECT_EQ(actions_of(plan_for(input)), "systemctl reload diskhbd.service\n");
+}
+
 TEST(service_plan, gives_a_file_without_the_key_the_value_of_the_others) {
     auto input = running_with("");
-    input.others.configs = {input.config, with_rule(input.config, "move")};
-    EXPECT_EQ(rule_of(input), "move");
+    EXPECT_EQ(rule_of(input), "close");
+    input.others.configs = {input.config, with_rule(input.config, "stay")};
+    EXPECT_EQ(rule_of(input), "stay");
+    input.others.configs = {with_rule(input.config, "auto")};
+    EXPECT_EQ(rule_of(input), "close");
 }
 
 TEST(service_plan, refuses_a_choice_without_a_manager) {
     auto input = new_cluster();
     input.pacemaker.runs = false;
-    input.wish.standby = false;
+    input.wish.asks_to_close = true;
     EXPECT_THAT(obstacle_of(input), HasSubstr("--no-standby needs Pacemaker or Proxmox VE"));
-    input = running_with("close");
-    input.pacemaker.runs = false;
-    input.wish.standby = true;
-    EXPECT_EQ(rule_of(input), "auto") << "the way back to 0.5.0 stays open";
-}
-
-TEST(service_plan, says_that_closing_ignores_the_deadline) {
-    auto input = running_with("auto");
-    input.config =
-        parse_host_config(input.config.text.value_or("") + "stop_deadline_s = 120\n", "d.toml");
-    EXPECT_THAT(words_of(input), Not(HasSubstr("no effect")));
-    input.wish.standby = false;
-    EXPECT_THAT(words_of(input), HasSubstr("stop_deadline_s = 120 has no effect"));
 }
 
 }  // namespace

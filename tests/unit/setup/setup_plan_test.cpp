@@ -45,23 +45,20 @@ TEST(setup_plan, reloads_only_when_all_nodes_vote_and_creates_the_agents_last) {
     EXPECT_EQ(plan.steps.back().needs, precondition::protecting);
 }
 
-TEST(setup_plan, starts_the_standby_unit_for_the_agents_but_never_unmasks_it) {
+TEST(setup_plan, starts_the_attributes_unit_for_the_agents_but_never_unmasks_it) {
     auto input = plain_cluster(3);
-    input.host.standby_unit = unit_state::stopped;
-    EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("standby")));
+    input.host.attributes_unit = unit_state::stopped;
+    EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("diskhb-attributes")));
     input.pacemaker.runs = true;
     EXPECT_THAT(actions_of(plan_for(input)),
-                HasSubstr("systemctl start diskhb-standby.service\ncibadmin"));
+                HasSubstr("systemctl start diskhb-attributes.service\ncibadmin"));
     input.wish.without_agents = true;
-    EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("standby")));
+    EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("diskhb-attributes")));
     input.wish.without_agents = false;
     for (const auto state : {unit_state::running, unit_state::absent, unit_state::masked}) {
-        input.host.standby_unit = state;
-        EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("standby")));
+        input.host.attributes_unit = state;
+        EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("diskhb-attributes")));
     }
-    EXPECT_THAT(plan_for(input).notes, testing::Each(Not(HasSubstr("systemctl unmask"))));
-    input.wish.standby = true;
-    EXPECT_THAT(plan_for(input).notes, testing::Contains(HasSubstr("systemctl unmask")));
 }
 
 // A reboot puts the file in force, as a reload does.
@@ -244,7 +241,6 @@ plan_facts mending(unsigned nodes) {
     auto input = after(plain_cluster(nodes), plan_for(plain_cluster(nodes)));
     input.wish.volumes.clear();
     input.wish.with_quorum = false;
-    input.pacemaker.runs = true;
     return input;
 }
 
@@ -276,7 +272,7 @@ TEST(mending, keeps_the_relay_until_it_is_turned_off) {
 
 TEST(mending, admits_the_agents_to_the_nodes_of_an_opt_in_cluster) {
     auto input = mending(2);
-    input.cluster.notes[1].knows_closing = input.cluster.notes[2].knows_closing = true;
+    input.pacemaker.runs = true;
     const auto actions_with = [&](const std::string& symmetric, const std::string& constraint) {
         input.pacemaker.cib =
             R"(<configuration><crm_config><set><nvpair name="symmetric-cluster" value=")" +
@@ -292,15 +288,13 @@ TEST(mending, admits_the_agents_to_the_nodes_of_an_opt_in_cluster) {
                 Not(HasSubstr("diskhb-admitted-nodes")));
 }
 
-TEST(mending, replaces_former_rules_once_all_nodes_can_and_if_nothing_moves) {
+TEST(mending, replaces_former_rules_if_nothing_moves) {
     auto input = mending(2);
+    input.pacemaker.runs = true;
     input.pacemaker.cib =
         R"(<configuration><resources><primitive id="r" provider="diskhb" type="ring"/></resources>
         <constraints><rsc_location id="diskhb-follow-web" rsc="web">
         <rule><expression attribute="diskhb-cut-off"/></rule></rsc_location></constraints></configuration>)";
-    input.cluster.notes[1].knows_closing = input.cluster.notes[2].knows_services = true;
-    EXPECT_EQ(actions_of(plan_for(input)), "");
-    input.cluster.notes[2].knows_closing = true;
     EXPECT_TRUE(plan_for(input).needs_all);
     EXPECT_THAT(actions_of(plan_for(input)), ContainsRegex("reload diskhbd.*--delete-all"));
     input.pacemaker.effect_of_rules = "Move web";
@@ -371,17 +365,12 @@ TEST(setup_plan, advises_a_large_cluster_against_a_slow_volume) {
                 Contains(ContainsRegex("^16 nodes need 10?[0-9]+ IOPS.* over (0.9|1.0) ms")));
 }
 
-TEST(setup_plan, lets_services_move_only_with_a_manager_and_agents) {
+TEST(setup_plan, closes_the_ring_only_under_a_manager) {
     auto input = plain_cluster(3);
     EXPECT_THAT(plan_for(input).new_config, Not(HasSubstr("services")));
     input.pacemaker.runs = true;
-    input.wish.standby = true;
-    EXPECT_THAT(plan_for(input).new_config, HasSubstr("services = \"auto\""));
-    EXPECT_THAT(plan_for(input).price, testing::Contains(HasSubstr("about 20 s longer")));
+    EXPECT_THAT(plan_for(input).new_config, HasSubstr("services = \"close\""));
     EXPECT_THAT(actions_of(plan_for(input)), ContainsRegex("#kind.*<clone"));
-    input.wish.standby.reset();
-    input.wish.without_agents = true;
-    EXPECT_THAT(plan_for(input).new_config, HasSubstr("services = \"stay\""));
 }
 
 }  // namespace

@@ -123,12 +123,11 @@ TEST_F(protection_test, advises_the_same_keys_on_all_nodes_that_tell_them) {
     const auto tell = [&](std::uint32_t id, const char* key) {
         picture_.notes[id].check.emplace().config_lines = std::vector<std::string>{"[paths]", key};
     };
-    tell(1, "stop_deadline_s = 120");
+    tell(1, "services = 'stay'");
     EXPECT_TRUE(checked().findings.empty());
     tell(2, "");
-    EXPECT_THAT(
-        to_text(checked(), false),
-        HasSubstr("on n2 has paths.stop_deadline_s = 10, but here paths.stop_deadline_s = 120"));
+    EXPECT_THAT(to_text(checked(), false),
+                HasSubstr("on n2 has no paths.services, but here paths.services = \"stay\""));
     EXPECT_EQ(nagios(), 0);
 }
 

@@ -71,15 +71,14 @@ std::string between(const std::string& theirs, const std::string& own) {
 
 TEST(settings_check, names_what_a_reload_applies_and_what_needs_a_restart) {
     const auto running = diskhbd(file("peers = true"));
-    const auto edited =
-        file("peers = true\nmtu = 9000\n[paths]\nstop_deadline_s = 120\nrelay = true");
+    const auto edited = file("peers = true\nmtu = 9000\n[paths]\nservices = 'stay'\nrelay = true");
     const std::string restart =
         "diskhb.toml has paths.relay = true and ring[link=1].mtu = 9000, but diskhbd runs with "
         "paths.relay = false and ring[link=1].mtu = 16000; put the file back, or run diskhb check "
         "--ring-idle && systemctl restart diskhbd\n";
     EXPECT_EQ(said(edited, program::diskhbd, running),
-              "diskhb.toml has paths.stop_deadline_s = 120, but diskhbd runs with "
-              "paths.stop_deadline_s = 10; run systemctl reload diskhbd\n" +
+              "diskhb.toml has paths.services = \"stay\", but diskhbd runs with "
+              "no paths.services; run systemctl reload diskhbd\n" +
                   restart);
     EXPECT_EQ(said(edited, program::diskhbd, ringd::take_nodes(running, diskhbd(edited)).config),
               restart);
@@ -129,7 +128,7 @@ TEST(settings_check, takes_a_default_that_is_written_out_for_no_change) {
         "queue_length = 4000\n" +
         std::string(route) +
         "name = 'route-1'\ndown_after = 3\nup_after = 5\nprobe_interval_ms = 500\n"
-        "[paths]\navoid_faulty_network = false\nrelay = false\nstop_deadline_s = 10\n"
+        "[paths]\navoid_faulty_network = false\nrelay = false\n"
         "[process]\nrealtime = 'auto'\nlog_level = 'debug'\n[control]\nrequest_port = 5420\n"
         "[quorum]\nscore = 0\ntie_breaker = 'lowest'\ninterval_ms = 500\ndrop_ms = 3000\n"
         "settle_ms = 1000\nmargin_ms = 500\nheuristics.mode = 'off'");
@@ -156,16 +155,23 @@ TEST(settings_check, compares_between_nodes_what_must_agree) {
     for (const std::string keys :
          {"max_iops = 100", "peer_addresses = { 1 = ['10.5.0.1'] }", route,
           "[paths]\nservices = 'auto'", "[paths]\nmax_on_ring_s = 60",
-          "[paths]\ncut_off_after_s = 3", "[paths]\navoid_faulty_network = true",
-          "[control]\nrequest_port = 0", "[quorum]\ntie_breaker = 'highest'",
-          "[quorum]\ndrop_ms = 9000", "[quorum.heuristics]\nmode = 'on'"}) {
+          "[paths]\navoid_faulty_network = true", "[control]\nrequest_port = 0",
+          "[quorum]\ntie_breaker = 'highest'", "[quorum]\ndrop_ms = 9000",
+          "[quorum.heuristics]\nmode = 'on'"}) {
         EXPECT_THAT(between(file(keys), file("")), HasSubstr("diskhb.toml on n2 has ")) << keys;
         EXPECT_NE(between(file(""), file(keys)), "") << keys;
         EXPECT_EQ(between(file(keys), file(keys)), "") << keys;
     }
-    EXPECT_THAT(between(file("[paths]\nservices = 'auto'"), file("[paths]\nstop_deadline_s = 120")),
-                AllOf(HasSubstr("has paths.services = \"auto\" and paths.stop_deadline_s = 10,"),
-                      HasSubstr("here no paths.services and paths.stop_deadline_s = 120;")));
+    EXPECT_THAT(between(file("[paths]\nservices = 'stay'"), file("max_iops = 100")),
+                AllOf(HasSubstr("has paths.services = \"stay\" and ring[link=1].max_iops = 20000,"),
+                      HasSubstr("here no paths.services and ring[link=1].max_iops = 100;")));
+}
+
+TEST(settings_check, ignores_the_keys_without_effect) {
+    const auto idle = file("[paths]\nstop_deadline_s = 120\ncut_off_after_s = 3");
+    EXPECT_EQ(between(idle, file("")), "");
+    EXPECT_EQ(said(idle, program::diskhbd, diskhbd(file(""))), "");
+    EXPECT_EQ(said(file(""), program::diskhbd, diskhbd(idle)), "");
 }
 
 TEST(settings_check, lets_nodes_differ_in_the_rest_and_in_keys_of_later_versions) {

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A Pacemaker cluster changes between closing and the standby: by ssh, and with the command typed on each node.
-Repairs keep the choice, and the check finds keys that are not in force. At the end the ring closes, and the status says so."""
+"""Which value the set-up gives the key `services` in a Pacemaker cluster: without agents, for the files of 0.6.0, and with
+--no-standby typed on each node. At the end the ring closes, and the status says so."""
 import json
 import re
 
@@ -36,43 +36,47 @@ def expect(lab, report, rule, what):
     wait_until(lambda: status_of(lab.nodes[0]).startswith("protected"), 60, f"protection after {what}", 1)
 
 
-def choose_standby(lab, report, pacemaker):
-    first, second, _ = lab.nodes
-    first.run(["cibadmin", "--delete-all", "--force", "--xpath", "//clone"])
-    first.run(["crm_resource", "--wait", "--timeout", "60s"], timeout_s=90)
-    expect(lab, report, "close", "the loss of the resource")
-    report.check("stop_deadline_s + token + consensus + 2 s" in said(report, second, "setup", "--standby").replace("# ", ""),
-                 "the plan lacks the bound")
-    expect(lab, report, "close", "a plan")
-    said(report, second, "setup", "--standby", "--apply")
-    expect(lab, report, "auto", "--standby by ssh")
-    wait_until(lambda: len(pacemaker.where("diskhb-ring")) == len(lab.nodes), 30, "the resource of the standby", 1)
-    report.check("--no-standby" in said(report, first, "check", "-v"), "the check does not tell of the default")
-    report.check("Nothing was changed" in said(report, first, "setup", "--apply"), "a repair has changed something")
+def edit(node, script):
+    node.run(["sh", "-ec", f"sed -i '{script}' {TOML}; systemctl reload diskhbd"])
 
 
-def repair(lab, report):
+def repair(lab, report, pacemaker):
     first, second, third = lab.nodes
-    for node, harm in ((second, f"rm {TOML}"), (third, f"sed -i /^services/d {TOML}; systemctl reload diskhbd")):
-        node.run(["sh", "-ec", harm])
+    report.check("Nothing was changed" in said(report, first, "setup", "--apply"), "a repair has changed something")
+    second.run(["rm", TOML])
+    edit(third, "/^services/d")
+    for node in (second, third):
         said(report, node, "setup", "--local", "--apply")
-        expect(lab, report, "auto", f"the repair after {harm}")
-    first.run(["sed", "-i", "/^services/a stop_deadline_s = 120", TOML])
-    report.check("but diskhbd runs with" in said(report, first, "check"), "the check misses a deadline that is not loaded")
-    first.run(["systemctl", "reload", "diskhbd"])
-    text = said(report, second, "check")
-    report.check(re.search("on n1 has .* = 120, but here .* = 10", text), "the check misses a deadline on one node")
+    expect(lab, report, "close", "the repair of a lost file and a lost key")
+    report.check(not pacemaker.where("diskhb-ring"), "a repair has created the declined agents")
+    for node in lab.nodes:
+        edit(node, "/--no-agents/d")
+    said(report, first, "setup", "--apply")
+    wait_until(lambda: len(pacemaker.where("diskhb-ring")) == len(lab.nodes), 30, "the agents", 1)
+
+
+def idle_keys(lab, report):
+    first, second, third = lab.nodes
+    before = first.log_text(TOML)
+    edit(first, 's/^services.*/services = "auto"\\nstop_deadline_s = 120/')
+    edit(second, 's/^services.*/services = "move"\\ncut_off_after_s = 3/')
+    edit(third, "s/^services.*/max_on_ring_s = 60/")
+    report.check("note: stop_deadline_s has no effect" in said(report, first, "check", "-v"), "an idle key is ignored in silence")
+    report.check(status_of(first).startswith("protected"), "idle keys lower the level")
+    said(report, second, "setup", "--apply")
+    expect(lab, report, "close", "the repair of the files of 0.6.0")
+    report.check(all(node.log_text(TOML) == before for node in lab.nodes), "a file differs from that of a new set-up")
 
 
 def choose_closing(lab, report):
     first, second, third = lab.nodes
+    for node in lab.nodes:
+        edit(node, 's/^services.*/services = "stay"/')
     for node in (second, third):
         report.check("is ready" in said(report, node, "setup", "--no-standby", "--local", "--apply"), f"{node.name} does not wait")
-    expect(lab, report, "auto", "--no-standby on two of three nodes")
-    text = said(report, first, "setup", "--no-standby", "--local", "--apply")
+    expect(lab, report, "stay", "--no-standby on two of three nodes")
+    said(report, first, "setup", "--no-standby", "--local", "--apply")
     expect(lab, report, "close", "--no-standby on each node")
-    for each in (text, said(report, second, "check")):
-        report.check("stop_deadline_s = 120 has no effect" in each, "the deadline is ignored in silence")
 
 
 def close(lab, report):
@@ -96,13 +100,13 @@ def body(lab, report):
     pacemaker.configure("property stonith-enabled=false")
     lab.install(True)
     first = lab.nodes[0]
-    text = said(report, first, "setup", "--volume", lab.volume.path(first), "--seconds", "0", "--apply")
+    text = said(report, first, "setup", "--volume", lab.volume.path(first), "--seconds", "0", "--no-agents", "--apply")
     report.check("closes within 2 s" in text, "the plan does not say that the ring closes")
-    expect(lab, report, "close", "the default")
-    choose_standby(lab, report, pacemaker)
-    repair(lab, report)
+    expect(lab, report, "close", "a set-up without agents")
+    repair(lab, report, pacemaker)
+    idle_keys(lab, report)
     choose_closing(lab, report)
     close(lab, report)
 
 
-run("setup_standby", body, kind=PlainLab, nodes=3)
+run("setup_services", body, kind=PlainLab, nodes=3)
