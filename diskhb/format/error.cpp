@@ -112,7 +112,8 @@ description describe(errc code) noexcept {
         case errc::not_sealed:
             return {"not_sealed",
                     "The volume is not sealed, but a seal is required; find out who has formatted "
-                    "it, then use diskhb format --seal."};
+                    "it, then use diskhb format --seal, or accept it by required = false under "
+                    "[seal] in diskhb.toml."};
         case errc::unknown_seal:
             return {"unknown_seal",
                     "The volume has a kind of seal that this program does not know; upgrade "

@@ -118,7 +118,7 @@ The remaining options are rarely needed.
 	Like *--local*, but that shell copies this node's whole corosync.conf to the others.
 
 *--no-peers*
-	Lets a new ring carry only Corosync's traffic; see *peers* in *diskhb.toml*(5).
+	Lets a new ring carry only Corosync's traffic, by *peers* = false; see *diskhb.toml*(5).
 
 *--link* _N_
 	The ring's link in corosync.conf. The default for a new ring is the first number above all links in use.

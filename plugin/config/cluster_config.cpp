@@ -46,7 +46,24 @@ std::string syntax_error_text(std::string_view text, const toml::parse_error& er
     return value.empty() ? reason : boost::trim_copy(line.substr(0, equals)) + ": " + reason;
 }
 
+bool had_seal_record(unsigned link) {
+    static const auto records = [] {
+        std::array<bool, corosync::link_count_max> found{};
+        for (unsigned each = 0; each < found.size(); ++each) {
+            found.at(each) = has_seal_record(each);
+        }
+        return found;
+    }();
+    return link < records.size() && records.at(link);
+}
+
 }  // namespace
+
+std::string seal_record_path(unsigned link) {
+    return fmt::format("/var/lib/diskhb/sealed-link-{}", link);
+}
+
+bool has_seal_record(unsigned link) { return access(seal_record_path(link).c_str(), F_OK) == 0; }
 
 bool is_loop_device(const std::string& path) {
     struct stat facts {};
@@ -65,8 +82,12 @@ host_questions real_host() {
     // The call fails only if the host has more processors than the set can hold.
     const int processors =
         sched_getaffinity(0, sizeof allowed, &allowed) == 0 ? CPU_COUNT(&allowed) : CPU_SETSIZE;
-    return {&corosync::read_corosync_conf, &corosync::read_host_identity, &net::resolve,
-            static_cast<unsigned>(processors)};
+    return {&corosync::read_corosync_conf,
+            &corosync::read_host_identity,
+            &net::resolve,
+            static_cast<unsigned>(processors),
+            is_loop_device,
+            had_seal_record};
 }
 
 std::string read_text(const std::string& path) {
@@ -137,11 +158,19 @@ std::string key_file_of(const std::string& path) {
     return std::filesystem::path(path).replace_filename("key").string();
 }
 
-volume_key key_in(const toml::table& root, const std::string& path) {
+volume_key key_in(const toml::table& root, const std::string& path, bool was_sealed) {
     auto section = top_of(root, path).section("seal");
-    const bool is_required = section.boolean("required", false);
+    const bool is_required = section.boolean("required", was_sealed);
     section.refuse_unknown_keys();
     return {key_file_of(path), "", !is_required};
+}
+
+bool were_rings_sealed(const toml::table& root, const link_question& was_sealed) {
+    std::size_t at = 0;
+    while (root["ring"][at] && was_sealed(root["ring"][at]["link"].value_or(0U))) {
+        ++at;
+    }
+    return at != 0 && !root["ring"][at];
 }
 
 corosync::corosync_conf read_cluster(const toml::table& root, const std::string& path,

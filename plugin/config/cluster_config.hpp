@@ -34,6 +34,11 @@ class not_yet : public setup_error {
 // False also if the path does not exist.
 bool is_loop_device(const std::string& path);
 
+// diskhbd leaves this file when the ring on that link has had a sealed volume.
+std::string seal_record_path(unsigned link);
+bool has_seal_record(unsigned link);
+using link_question = std::function<bool(unsigned link)>;
+
 // Functions that query the host while the configuration is read. Tests replace them.
 struct host_questions {
     std::function<corosync::corosync_conf(const std::string& path)> corosync_conf;
@@ -42,6 +47,7 @@ struct host_questions {
         resolve;
     unsigned processors = 1;  // on which this process may run
     std::function<bool(const std::string& path)> is_loop = is_loop_device;
+    link_question was_sealed = [](unsigned) { return false; };
 
     // Resolves a ringX_addr; nullopt also if it is empty.
     std::optional<net::ip_address> address_of(const corosync::corosync_conf& conf,
@@ -49,6 +55,7 @@ struct host_questions {
         return text.empty() ? std::nullopt : resolve(text, conf.totem.ip_version);
     }
 };
+// Its was_sealed keeps the first answers of this process, so that no reload finds a change there.
 host_questions real_host();
 
 // Ends an error message if there is no diskhb.toml.
@@ -66,7 +73,10 @@ std::string corosync_path_in(const toml::table& root, const std::string& path);
 
 // The key file is beside diskhb.toml, which is at `path`.
 std::string key_file_of(const std::string& path);
-volume_key key_in(const toml::table& root, const std::string& path);
+// `was_sealed`: the volume has been sealed before, so it must be, unless [seal] says otherwise.
+volume_key key_in(const toml::table& root, const std::string& path, bool was_sealed = false);
+// Whether the file has rings, and each of them has been sealed.
+bool were_rings_sealed(const toml::table& root, const link_question& was_sealed = has_seal_record);
 
 // Reads the corosync.conf specified in [corosync]. Throws if it has no cluster name or no nodelist:
 // volumes are identified by the cluster name, and slots are assigned by node id.

@@ -18,6 +18,7 @@ void complete(configured_ring& ring, daemon::toml_section& section) {
     ring.interface = ringd::read_interface(section);
     ring.link = ringd::read_link(section);
     ring.has_peers = section.boolean("peers", false);
+    ring.names_peers = section.has("peers");
     std::ranges::for_each(written_keys, [&](const char* key) { section.text(key); });
     for (auto& receive : section.sections("receive", "[[ring.receive]]")) {
         receive.required_text("volume");

@@ -19,7 +19,8 @@ struct configured_ring {
     unsigned link = 0;
     std::vector<std::string> written;   // the volume that this node writes to, then the copy target
     std::vector<std::string> received;  // the receive volumes, which this node only reads
-    bool has_peers = false;
+    bool has_peers = false;             // by the key
+    bool names_peers = false;
     bool is_shared = false;  // all nodes write to the first of `written`
 
     bool has_copy_target() const { return written.size() > 1; }
@@ -42,9 +43,11 @@ struct host_config {
     std::vector<unsigned> links() const;
     std::string quorum_socket() const;
     bool avoids_faulty_network() const {
-        return root["paths"]["avoid_faulty_network"].value_or(false);
+        return root["paths"]["avoid_faulty_network"].value_or(!root.contains("cluster"));
     }
     bool has_peers() const { return std::ranges::any_of(rings, &configured_ring::has_peers); }
+    // If not, diskhbd decides; see peer_config::is_implied.
+    bool names_peers() const { return std::ranges::any_of(rings, &configured_ring::names_peers); }
     bool has_relay() const { return root["paths"]["relay"].value_or(false); }
     bool has_copy_target() const {
         return std::ranges::any_of(rings, &configured_ring::has_copy_target);

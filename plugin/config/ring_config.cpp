@@ -304,6 +304,39 @@ void read_sockets(const toml::table& root, const std::string& path, daemon_confi
     section.refuse_unknown_keys();
 }
 
+bool are_all_sealed(const std::vector<ring_config>& rings) {
+    return !rings.empty() && std::ranges::all_of(rings, [](const ring_config& ring) {
+        return ring.engine.key.requires_seal();
+    });
+}
+
+// Without the key, the first ring has peers if nobody could read that traffic on a volume. No
+// default may be a reason to refuse the file.
+bool implies_peers(const std::vector<ring_config>& rings) {
+    std::set<std::string> names;
+    for (const auto& ring : rings) {
+        names.insert({ring.interface, ring.route_interface});
+    }
+    return are_all_sealed(rings) && names.size() == 2 * rings.size();
+}
+
+void read_peer_keys(std::vector<daemon::toml_section>& rings, const toml::table& root,
+                    const nodelist_facts& facts, daemon_config& config) {
+    auto& peers = config.peers;
+    const bool is_asked =
+        std::ranges::any_of(rings, [](auto& ring) { return ring.boolean("peers", false); });
+    peers.is_implied = std::ranges::none_of(rings, [](auto& ring) { return ring.has("peers"); }) &&
+                       !daemon::has_host_list(root) && implies_peers(config.rings);
+    const bool probes = config.paths.avoids_faulty_network || peers.is_implied;
+    if (probes && !is_asked && root["paths"]["avoid_faulty_network"] != true) {
+        peers.port = free_peer_port(facts.conf);
+    }
+    for (std::size_t index = 0; index < rings.size(); ++index) {
+        read_peers(rings[index], config.rings[index].interface, facts,
+                   probes && !is_asked && index == 0, peers);
+    }
+}
+
 daemon_config build(const toml::table& root, const std::string& path,
                     const daemon::host_questions& host) {
     auto top = daemon::top_of(root, path);
@@ -324,7 +357,7 @@ daemon_config build(const toml::table& root, const std::string& path,
     config.nodes = conf.nodes;
     for (auto& section : rings) {
         auto ring = read_ring(section, conf, local, host);
-        ring.engine.key = daemon::key_in(root, path);
+        ring.engine.key = daemon::key_in(root, path, host.was_sealed(ring.link));
         refuse_twins(section, config.rings, ring);
         config.rings.push_back(std::move(ring));
     }
@@ -337,13 +370,7 @@ daemon_config build(const toml::table& root, const std::string& path,
     read_relay_keys(paths, config.peers);
     config.paths =
         daemon::has_host_list(root) ? read_host_paths(paths, facts) : read_paths(paths, facts);
-    const bool probes_without_peers =
-        config.paths.avoids_faulty_network &&
-        std::ranges::none_of(rings, [](auto& ring) { return ring.boolean("peers", false); });
-    for (std::size_t index = 0; index < config.rings.size(); ++index) {
-        read_peers(rings[index], config.rings[index].interface, facts,
-                   probes_without_peers && index == 0, config.peers);
-    }
+    read_peer_keys(rings, root, facts, config);
     if (config.paths.avoids_faulty_network) {
         add_nodelist_paths(facts, config.peers);
     }
@@ -451,7 +478,7 @@ std::string describe(const daemon_config& config) {
                                 net::to_string(peer.address));
         }
     }
-    if (!config.rings.empty() && config.rings.front().engine.key.requires_seal()) {
+    if (are_all_sealed(config.rings)) {
         text += "all volumes must be sealed\n";
     }
     for (const auto& route : config.routes) {

@@ -31,13 +31,12 @@ bool is_among(const std::string& key, std::initializer_list<std::string_view> ki
     });
 }
 
-// Empty if the default depends on other values, or if the key has none.
+// Empty if the default depends on other values or on the host, or if the key has none.
 std::string default_of(const std::string& key) {
     static const settings defaults = [] {
         const auto number = [](auto value) { return std::to_string(value); };
         const ringd::route_config route;
         return settings{{"control.request_port", number(ringd::request_port_default)},
-                        {"paths.avoid_faulty_network", "false"},
                         {"paths.relay", "false"},
                         {"process.realtime", "\"auto\""},
                         {"ring.interface", fmt::format("\"{}\"", ringd::interface_default)},
@@ -45,7 +44,6 @@ std::string default_of(const std::string& key) {
                         {"ring.max_iops", number(ringd::max_iops_default)},
                         {"ring.mtu", number(ringd::mtu_bytes_default)},
                         {"ring.peer_port", number(ringd::peer_port_default)},
-                        {"ring.peers", "false"},
                         {"ring.queue_length", number(ringd::queue_packets_default)},
                         {"route.down_after", number(route.down_after)},
                         {"route.probe_interval_ms", number(route.probe_interval.count())},

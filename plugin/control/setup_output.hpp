@@ -34,10 +34,12 @@ struct cluster_check_output : check_output {
     std::optional<std::vector<std::string>> config_lines{};  // diskhb.toml
     std::optional<std::string>
         shared_keys{};  // of diskhb.toml, which must be the same on all nodes
+    // The same with the defaults of this node. Nodes may differ in these.
+    std::optional<std::string> keys_with_defaults{};
 };
 BOOST_DESCRIBE_STRUCT(cluster_check_output, (check_output),
                       (state, reason, nodes, corosync_conf_digest, volumes, config_lines,
-                       shared_keys))
+                       shared_keys, keys_with_defaults))
 
 // A ring on which Corosync has no connection to a node, although it has one on another ring.
 struct lost_link {

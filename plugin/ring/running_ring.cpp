@@ -11,6 +11,8 @@
 #include "format/features.hpp"
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/daemon/process.hpp"
+#include "plugin/host/file.hpp"
+#include "plugin/host/state_file.hpp"
 #include "plugin/ring/datagram_topic.hpp"
 
 namespace diskhb::ringd {
@@ -130,7 +132,37 @@ std::string running_ring::log_changes() {
     for (const auto& line : changes_.observe(now, clock)) {
         daemon::log_event(log_, level_of(line.level), line.text, line.message_id);
     }
+    if (now.seal_key_id.value_or(0) != 0) {
+        record_seal();
+    }
     return summary(config_, now);
+}
+
+// On a thread, since the local disk may hang.
+void running_ring::record_seal() {
+    if (!std::exchange(has_seen_seal_, true)) {
+        seal_problem_ = cli::in_background("dhb-seal", [link = config_.link]() -> std::string {
+            try {
+                if (!daemon::has_seal_record(link)) {
+                    cli::replace_entry(daemon::seal_record_path(link), "", 0644);
+                }
+                return {};
+            } catch (const setup_error& problem) {
+                return problem.what();
+            }
+        });
+    }
+    if (!seal_problem_.valid() ||
+        seal_problem_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
+        return;
+    }
+    if (const auto problem = seal_problem_.get();
+        !problem.empty() && config_.engine.key.allows_unsealed) {
+        log_.warn(
+            "{}; so the next diskhbd accepts an unsealed volume, unless diskhb.toml has required = "
+            "true under [seal]",
+            problem);
+    }
 }
 
 boost::system::error_code running_ring::take_nodes(const ring_config& fresh) {

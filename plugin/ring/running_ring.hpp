@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <future>
 #include <memory>
 #include <set>
 #include <span>
@@ -74,6 +75,8 @@ class running_ring {
 
     // Checks and repairs the interface; logs whether it went down or came up, and new errors.
     void follow_interface();
+    // Leaves the record by which later daemons refuse an unsealed volume; see key_in().
+    void record_seal();
 
     const ring_config& config_;
     spdlog::logger& log_;
@@ -86,6 +89,8 @@ class running_ring {
     change_log changes_;
     interface_report report_;
     std::set<std::string> known_errors_;
+    bool has_seen_seal_ = false;
+    std::future<std::string> seal_problem_;  // valid while the record is being written
 };
 
 }  // namespace diskhb::ringd

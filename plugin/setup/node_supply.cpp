@@ -154,9 +154,16 @@ void find_key(plan_facts& input, formatted_volumes volumes) {
         input.seal.key_id = can_read ? key_to_seal_with(source, authkey)->id() : 0;
         return;
     }
-    volume_key used{source.empty() ? key.file : source, "", key.allows_unsealed};
+    volume_key used{source.empty() ? key.file : source};
     const bool lacks_file = input.seal.is_used && source != key.file;
     for (auto& [path, volume] : volumes) {
+        // As diskhbd will. A quorum disk may have an unsealed volume of its own.
+        const bool is_of_quorum =
+            path == input.wish.quorum_volume || is_among(input.config.quorum_volumes, path);
+        used.allows_unsealed =
+            daemon::key_in(input.config.root, input.config.path,
+                           !is_of_quorum && daemon::were_rings_sealed(input.config.root))
+                .allows_unsealed;
         const auto locked = try_key(path, volume, used);
         if (!locked) {
             continue;
@@ -165,7 +172,7 @@ void find_key(plan_facts& input, formatted_volumes volumes) {
             input.seal.found_keys = keys_from_elsewhere(input, volume);
             if (!input.seal.found_keys.empty()) {
                 input.seal.authkey.clear();
-                used = {"", input.seal.found_keys, key.allows_unsealed};
+                used = {"", input.seal.found_keys};
                 continue;
             }
         }

@@ -107,13 +107,10 @@ void add_ring_notes(plan_round& round) {
             "--apply finds the nodes of each site, and the read deadline; those below are "
             "placeholders");
     }
-    if (input.wish.without_peers && round.config.has_peers()) {
+    if (input.wish.without_peers && !planned_daemon(round).peers.ring.empty()) {
         plan.notes.emplace_back(
-            "--no-peers applies only to a first set-up; delete peers = true from diskhb.toml "
+            "--no-peers applies only to a first set-up; set peers = false in diskhb.toml "
             "on all nodes, and restart diskhbd");
-    }
-    if (!round.config.root["paths"]["avoid_faulty_network"]) {
-        plan.notes.push_back(health::faulty_network_warning().line());
     }
     if (round.adds_link() &&
         std::ranges::any_of(input.host.firewall.tables, &daemon::firewall_table::is_of_proxmox)) {

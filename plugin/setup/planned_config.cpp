@@ -11,6 +11,7 @@
 #include "plugin/setup/config_edit.hpp"
 #include "plugin/setup/wanted_layout.hpp"
 #include "plugin/text/text.hpp"
+#include "plugin/traffic/keys/peer_config.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -28,14 +29,9 @@ std::string ring_head(const health::ring_layout& ring) {
 }
 
 std::string peer_keys(const plan_facts& input) {
-    constexpr std::uint16_t usual_port = corosync::default_port - 1;
-    auto port = usual_port;
-    // diskhbd refuses a peer_port that a link uses; see diskhb.toml(5).
-    while (std::ranges::count(input.conf.links, port, &corosync::knet_link::port) != 0) {
-        --port;
-    }
-    return (input.wish.without_peers ? "" : "peers = true\n") +
-           (port == usual_port ? "" : fmt::format("peer_port = {}\n", port));
+    const auto port = ringd::free_peer_port(input.conf);
+    return fmt::format("peers = {}\n", !input.wish.without_peers) +
+           (port == ringd::peer_port_default ? "" : fmt::format("peer_port = {}\n", port));
 }
 
 std::string site_keys(const plan_facts& input, const health::ring_layout& ring) {

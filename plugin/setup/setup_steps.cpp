@@ -58,6 +58,9 @@ std::vector<setup_action> clean_node(const plan_facts& input) {
     std::ranges::move(network_cleanup(input, input.host.interfaces), std::back_inserter(actions));
     actions.push_back({{"rm", "-f", daemon::maintenance_path, input.conf.path + with_suffix,
                         input.conf.path + before_suffix}});
+    for (const unsigned link : input.config.links()) {
+        actions.push_back({{"rm", "-f", daemon::seal_record_path(link)}});
+    }
     actions.push_back(retire_plan(input));
     // Otherwise a later set-up would seal with it, although the authkey may have been revoked.
     if (const auto& key = input.config.key.file; input.seal.has_key) {
@@ -236,6 +239,15 @@ class step_maker {
             plan_.undo = {input_.config.text && !input_.is_config_borrowed
                               ? write_file(path, *input_.config.text)
                               : setup_action{{"rm", "-f", path}}};
+        }
+        // A new ring that is unsealed does not inherit the record of a former one.
+        const auto present = input_.config.links();
+        for (const unsigned link : round_.config.links()) {
+            if (!input_.seal.is_used && std::ranges::count(present, link) == 0 &&
+                daemon::has_seal_record(link)) {
+                step.actions.insert(step.actions.begin(),
+                                    setup_action{{"rm", "-f", daemon::seal_record_path(link)}});
+            }
         }
         if (!input_.seal.authkey.empty()) {
             step.actions.push_back({{}, false, key_file, "", input_.seal.authkey});

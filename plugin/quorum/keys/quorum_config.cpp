@@ -103,6 +103,17 @@ ring_volumes volumes_of_rings(const toml::table& root) {
     return all;
 }
 
+// A volume of its own may be unsealed beside sealed rings.
+bool is_on_sealed_rings(const quorum_config& config, const toml::table& root,
+                        const quorum_host& host) {
+    const auto is_of_ring = [shared = volumes_of_rings(root).shared](const std::string& volume) {
+        return std::ranges::count(shared, volume) != 0;
+    };
+    return daemon::were_rings_sealed(root, host.was_sealed) &&
+           std::ranges::all_of(config.volumes, is_of_ring) &&
+           std::ranges::all_of(config.new_volumes, is_of_ring);
+}
+
 // Returns the shared volumes of the rings if the key is missing.
 std::vector<std::string> read_volumes(toml_section& section, const char* key,
                                       const ring_volumes& rings) {
@@ -284,13 +295,13 @@ quorum_config config_in(const toml::table& root, const std::string& path, const 
     config.corosync_conf_path = conf.path;
     config.control_socket = daemon::read_socket(section, control::quorum_socket_default);
     config.cluster_name = conf.totem.cluster_name;
-    config.key = daemon::key_in(root, path);
     config.node_id = local.node_id;
     config.node_name = local.name;
     config.nodes = nodes_in(conf);
     const auto rings = volumes_of_rings(root);
     config.volumes = read_volumes(section, "volumes", rings);
     config.new_volumes = read_new_volumes(section, rings);
+    config.key = daemon::key_in(root, path, is_on_sealed_rings(config, root, host));
     config.how =
         section.choice("mode", {name_of(mode::last_man_standing), name_of(mode::tie_breaker)}) == 1U
             ? mode::tie_breaker

@@ -162,6 +162,7 @@ word_list quorum_price(const corosync::corosync_conf& before,
 
 daemon::host_questions host_with(const plan_facts& input, const corosync::corosync_conf& conf) {
     auto host = daemon::real_host();
+    host.was_sealed = daemon::has_seal_record;
     host.corosync_conf = [conf](const std::string&) { return conf; };
     host.identity = [name = input.node.value_or(conf.nodes.front()).name] {
         return corosync::host_identity{name, {}};

@@ -278,8 +278,8 @@ network_users find_network_users(const corosync::corosync_conf& conf, const host
         }
     }
     found.drbd_devices = names_in("/sys/block", "drbd");
-    found.has_peers = std::ranges::any_of(rings, &configured_ring::has_peers) && status &&
-                      do_peers_work(conf, *status);
+    found.has_peers =
+        (config.has_peers() || !config.names_peers()) && status && do_peers_work(conf, *status);
     if (found.has_peers && !found.drbd_devices.empty()) {
         sort_drbd_addresses(*status, found);
     }

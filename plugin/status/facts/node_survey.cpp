@@ -118,15 +118,22 @@ void look_at_peers(const control::peers_status& peers,
     }
 }
 
-void look_at_firewall(const daemon::firewall& firewall, setup_check_facts& input) {
+void look_at_firewall(const host_config& config, const daemon::firewall& firewall,
+                      setup_check_facts& input) {
     std::ranges::move(closed_ports(input.needed_ports, firewall),
                       std::back_inserter(input.of_host));
     if (!input.status) {
         return;
     }
     if (input.status->peers) {
-        look_at_peers(*input.status->peers, node_paths(*input.status), firewall, input.of_host,
+        std::vector<finding> found;
+        look_at_peers(*input.status->peers, node_paths(*input.status), firewall, found,
                       input.users.has_peers);
+        // Where a default cannot work, the cluster is as well off as without it.
+        for (auto& each : found) {
+            input.of_host.push_back(
+                config.names_peers() ? each : std::move(each).leaving(protection::full));
+        }
     }
     for (const auto& route : input.status->routes) {
         if (const auto warning = relay_firewall_warning(route, firewall); !warning.empty()) {
@@ -228,7 +235,9 @@ void look_at_settings(const host_config& config, setup_check_facts& input) {
 }
 
 // A daemon that runs has its key, but needs the file again when it starts or reopens a volume.
-void look_at_key(const volume_key& key, setup_check_facts& input) {
+void look_at_key(const host_config& config, setup_check_facts& input) {
+    const auto key =
+        daemon::key_in(config.root, config.path, daemon::were_rings_sealed(config.root));
     const auto add = [&](finding::severity how_bad, const std::string& text) {
         input.of_host.push_back({how_bad, text, "", "storage"});
     };
@@ -316,7 +325,7 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     input.cluster = answers.cluster;
     look_at_files(config, is_watch, input);
     look_at_settings(config, input);
-    look_at_key(config.key, input);
+    look_at_key(config, input);
     survey_start(config, is_watch, input);
     if (daemon::is_in_maintenance()) {
         input.closed.emplace_back(std::string("the volumes were not checked: ") +
@@ -326,7 +335,7 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     }
     const auto firewall = daemon::read_firewall();
     if (daemon::has_host_list(config.root)) {
-        look_at_firewall(firewall, input);
+        look_at_firewall(config, firewall, input);
         return input;
     }
     if (!config.rings.empty()) {
@@ -340,7 +349,7 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     if (!is_watch) {
         check_relay(config, input.links.value_or(corosync::link_report()), input.of_host);
     }
-    look_at_firewall(firewall, input);
+    look_at_firewall(config, firewall, input);
     auto dlm = find_dlm_facts(input.conf, firewall);
     for (const auto& ring : config.rings) {
         const auto& packet =

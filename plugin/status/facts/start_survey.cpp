@@ -58,9 +58,14 @@ void check_copy_target(const ringd::ring_config& ring, const std::string& cluste
 void start_rings(const host_config& config, const daemon::host_questions& host,
                  setup_check_facts& input) {
     const auto settings = ringd::config_in(config.root, config.path, host);
+    const auto keys_text = [&](bool has_peers, std::uint16_t port) {
+        return fmt::format("peers = {}, peer_port = {}{}", has_peers, port,
+                           settings.peers.relays ? ", relay = true" : "");
+    };
+    const bool names_port = config.has_peers() || config.root["ring"][0]["peer_port"].is_integer();
     input.shared_keys =
-        fmt::format("peers = {}, peer_port = {}{}", !settings.peers.ring.empty(),
-                    settings.peers.port, settings.peers.relays ? ", relay = true" : "");
+        keys_text(config.has_peers(), names_port ? settings.peers.port : ringd::peer_port_default);
+    input.keys_with_defaults = keys_text(!settings.peers.ring.empty(), settings.peers.port);
     net::netlink kernel;
     kernel.limit_waiting(std::chrono::seconds(2), std::chrono::seconds(4));
     const auto present = ringd::host_addresses(kernel);
@@ -159,6 +164,7 @@ std::vector<std::string> refusals_of(const host_config& config,
 
 void survey_start(const host_config& config, bool is_watch, setup_check_facts& input) {
     auto host = daemon::real_host();
+    host.was_sealed = daemon::has_seal_record;
     host.corosync_conf = [&](const std::string&) { return input.conf; };
     // One finding is enough for a [quorum] without a device.
     auto used = parse_host_config(config.text.value_or(""), config.path);

@@ -33,7 +33,9 @@ std::vector<finding> differences_of(const std::string& name,
                          fmt::format("corosync.conf on {} differs from that on this node", name),
                          "make them the same", "configuration"});
     }
-    if (theirs.shared_keys && own.shared_keys && theirs.shared_keys != own.shared_keys) {
+    if (theirs.shared_keys && own.shared_keys && theirs.shared_keys != own.shared_keys &&
+        theirs.keys_with_defaults.value_or(*theirs.shared_keys) !=
+            own.keys_with_defaults.value_or(*own.shared_keys)) {
         found.push_back({finding::severity::error,
                          fmt::format("diskhb.toml on {} has {}, but here {}", name,
                                      *theirs.shared_keys, *own.shared_keys),

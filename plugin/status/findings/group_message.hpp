@@ -150,7 +150,8 @@ struct drill_tcp_report {
     std::vector<tcp_book> connections;
 };
 
-// Sent before each `view`. A message of its own, because older nodes would reject a longer `view`.
+// Sent before each `view`. A message of its own, because version 0.6.0 would reject a longer
+// `view`.
 struct dlm_view {
     dlm_protocols protocols;
 };

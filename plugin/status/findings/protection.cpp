@@ -351,11 +351,9 @@ class cluster_judge {
         }
     }
 
-    // Earlier versions do not say to whom.
     bool finds_faulty(std::uint32_t node_id, std::uint32_t other) const {
         const auto note = note_from(node_id);
-        return !note.choice.empty() && !note.ring_stands_back &&
-               (note.faulty.empty() || std::ranges::count(note.faulty, other) != 0);
+        return !note.ring_stands_back && std::ranges::count(note.faulty, other) != 0;
     }
 
     control::node_note note_from(std::uint32_t node_id) const {
@@ -379,7 +377,7 @@ class cluster_judge {
         if (ring.interface.empty()) {  // diskhbd does not answer
             return {error, text, "diskhb setup --apply starts it", "ring"};
         }
-        // An earlier version does not say, and no remedy is better than a wrong one.
+        // Otherwise diskhbd itself holds the ring back, and its reason has the remedy.
         if (std::ranges::count(note_from(node_id).storage_faults, ring.link) == 0) {
             return {error, text, "", "storage"};
         }

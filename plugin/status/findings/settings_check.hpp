@@ -12,7 +12,7 @@
 
 namespace diskhb::health {
 
-// Finds nothing for a daemon before version 0.6.0, which does not tell its settings.
+// Finds nothing for a status without settings.
 std::vector<finding> compare_with_daemon(const config::settings& file, config::program reader,
                                          const control::daemon_status& status);
 

@@ -416,6 +416,7 @@ control::cluster_check_output check_node(const setup_check_facts& input) {
     control::cluster_check_output output{
         output_of(setup_checker(input).make()), "", "", {}, sum.value()};
     output.shared_keys = input.shared_keys;
+    output.keys_with_defaults = input.keys_with_defaults;
     output.config_lines = input.config_lines;
     output.volumes = input.volumes;
     return output;

@@ -56,6 +56,7 @@ struct setup_check_facts {
     std::vector<finding> of_local_files;  // these name no master
     std::vector<control::named_volumes> volumes;  // that all nodes share
     std::optional<std::string> shared_keys;       // see cluster_check_output
+    std::optional<std::string> keys_with_defaults;
     std::optional<std::vector<std::string>> config_lines;
     // By diskhb.toml; unset or empty if diskhbd would refuse it.
     std::optional<ringd::path_rules> rules;

@@ -22,7 +22,7 @@ std::optional<finding> fence_race_warning(const corosync::corosync_conf& conf,
 // For two nodes of which neither has quorum alone.
 std::optional<finding> pair_warning(const corosync::corosync_conf& conf);
 
-// For a cluster without avoid_faulty_network.
+// For a node on which avoid_faulty_network is off.
 finding faulty_network_warning();
 // For a Pacemaker without the agents of diskhb. `cause` may be empty.
 finding no_agents_warning(const std::string& cause);

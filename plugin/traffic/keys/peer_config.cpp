@@ -123,8 +123,7 @@ void read_ports(daemon::toml_section& section, const corosync::corosync_conf& co
             peers.network_ports.insert(conf.links[link].port);
         }
     }
-    peers.port =
-        static_cast<std::uint16_t>(section.integer("peer_port", peer_port_default, 1024, 65534));
+    peers.port = static_cast<std::uint16_t>(section.integer("peer_port", peers.port, 1024, 65534));
     if (!peers.network_ports.insert(peers.port).second) {
         section.fail(section.has("peer_port") || peers.ring.empty() ? "peer_port" : "peers",
                      fmt::format("Corosync uses or may use UDP port {}; set peer_port to another "
@@ -134,6 +133,14 @@ void read_ports(daemon::toml_section& section, const corosync::corosync_conf& co
 }
 
 }  // namespace
+
+std::uint16_t free_peer_port(const corosync::corosync_conf& conf) {
+    auto port = peer_port_default;
+    while (std::ranges::count(conf.links, port, &corosync::knet_link::port) != 0) {
+        --port;
+    }
+    return port;
+}
 
 void add_nodelist_paths(const nodelist_facts& facts, peer_config& peers) {
     for (unsigned link = 0; link < corosync::link_count_max; ++link) {
@@ -145,7 +152,7 @@ void add_nodelist_paths(const nodelist_facts& facts, peer_config& peers) {
 
 void read_peers(daemon::toml_section& section, const std::string& interface,
                 const nodelist_facts& facts, bool sets_port, peer_config& peers) {
-    if (!section.boolean("peers", false)) {
+    if (!section.boolean("peers", peers.is_implied && sets_port)) {
         const auto refuse = [&](const char* key) {
             if (section.has(key) && !section.has("peers")) {
                 section.fail(key, "has no effect without peers = true in the same [[ring]]");

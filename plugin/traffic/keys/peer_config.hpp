@@ -45,7 +45,8 @@ struct peer_config {
     std::set<std::uint16_t> network_ports;
     // The longest time that knet needs to notice the loss or the return of a link.
     std::chrono::milliseconds knet_delay{0};
-    bool relays = false;  // the key `relay` of [paths], which needs a restart like `peers`
+    bool relays = false;      // the key `relay` of [paths], which needs a restart like `peers`
+    bool is_implied = false;  // no ring has the key `peers`, and the first has it by default
 };
 
 struct nodelist_facts {
@@ -54,6 +55,8 @@ struct nodelist_facts {
     std::uint32_t node_id = 0;
     std::set<unsigned> ring_links;
 };
+// The usual port, or the next lower one that no link of Corosync uses.
+std::uint16_t free_peer_port(const corosync::corosync_conf& conf);
 // Adds the addresses on all links other than rings, unless `peers` has them already.
 void add_nodelist_paths(const nodelist_facts& facts, peer_config& peers);
 // Reads the keys of one [[ring]] into `peers`, which holds the result for the rings before it.

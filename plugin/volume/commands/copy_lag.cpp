@@ -25,9 +25,9 @@ copy_lag lag_of(const control::ring_status& ring) {
         if (std::ranges::find(lag.nodes, peer.node) == lag.nodes.end()) {
             continue;
         }
-        // Prefer the recent maximum, so that an outage of the link between the sites is forgotten
-        // after a while. An older diskhbd reports only the maximum since its start.
-        const auto most_us = whole_us(peer.lag_us_recent_most.value_or(peer.lag_us_most));
+        // The recent maximum, so that an outage of the link between the sites is forgotten
+        // after a while.
+        const auto most_us = whole_us(peer.lag_us_recent_most.value_or(0));
         if (most_us == 0) {
             lag.unheard.push_back(peer.node);
         }

@@ -89,6 +89,50 @@ TEST(ring_scheduling, is_realtime_by_default_only_beside_a_realtime_corosync_on_
     EXPECT_EQ(priority("true", 1, "no"), 50);
 }
 
+// On a node that has seen the rings on these links sealed.
+daemon_config parse_after_seal(const std::string& text, const std::set<unsigned>& links) {
+    auto host = host_with(two_links);
+    host.was_sealed = [&](unsigned link) { return links.contains(link); };
+    return parse_config(text, "d.toml", host);
+}
+
+constexpr const char* second_ring = "[[ring]]\nlink = 2\ninterface = 'dhb1'\nvolume = '/dev/y'\n";
+
+TEST(seal_default, is_required_of_a_ring_that_was_sealed_unless_the_file_says_otherwise) {
+    const auto both = smallest + std::string(second_ring);
+    const auto rings = parse_after_seal(both, {1}).rings;
+    EXPECT_TRUE(rings[0].engine.key.requires_seal());
+    EXPECT_FALSE(rings[1].engine.key.requires_seal());
+    EXPECT_FALSE(parse_after_seal(both + "[seal]\nrequired = false\n", {1})
+                     .rings[0]
+                     .engine.key.requires_seal());
+}
+
+TEST(peers_default, is_on_only_where_all_rings_must_be_sealed) {
+    const std::string one = smallest;
+    EXPECT_EQ(parse(one).peers.ring, "");
+    EXPECT_EQ(parse(one + "[seal]\nrequired = true\n").peers.ring, "dhb0");
+    EXPECT_EQ(parse_after_seal(one, {1}).peers.ring, "dhb0");
+    EXPECT_EQ(parse_after_seal(one + "[seal]\nrequired = false\n", {1}).peers.ring, "");
+    EXPECT_EQ(parse_after_seal(one + second_ring, {1}).peers.ring, "");
+    EXPECT_EQ(parse_after_seal(one + second_ring, {1, 2}).peers.ring, "dhb0");
+}
+
+TEST(peers_default, yields_to_the_key) {
+    const std::string one = smallest;
+    EXPECT_EQ(parse_after_seal(one + "peers = false\n", {1}).peers.ring, "");
+    EXPECT_EQ(parse_after_seal(one + second_ring + "peers = true\n", {1, 2}).peers.ring, "dhb1");
+}
+
+TEST(peers_default, is_no_reason_to_refuse_a_file) {
+    const std::string one = smallest;
+    EXPECT_EQ(parse_after_seal(one + replaced(second_ring, "dhb1", "dhb0r"), {1, 2}).peers.ring,
+              "");
+    const auto conf = replaced(two_links, "linknumber: 1", "linknumber: 1\nmcastport: 5404");
+    EXPECT_EQ(parse(one + "[seal]\nrequired = true\n", conf).peers.port, 5403);
+    EXPECT_EQ(error_of(one, conf), "");
+}
+
 TEST(config, fills_in_everything_from_corosync_conf) {
     const auto config = parse(smallest);
     EXPECT_EQ(config.corosync_conf_path, "/etc/corosync/corosync.conf");

@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include <gmock/gmock.h>
 
+#include <filesystem>
+
 #include "plan_fixture.hpp"
+#include "plugin/config/ring_config.hpp"
 #include "plugin/drill/findings/drill_check.hpp"
 #include "plugin/setup/conf_agreement.hpp"
 #include "plugin/setup/conf_steps.hpp"
+#include "plugin/setup/wanted_layout.hpp"
+#include "support/source_path.hpp"
 
 namespace diskhb::cli::setup_plan_tests {
 namespace {
@@ -249,7 +254,7 @@ TEST(mending, adds_nothing_unasked_and_never_formats) {
     input.config =
         parse_host_config("[[ring]]\nlink = 1\nvolume = \"/dev/q\"\n[quorum]\n", "d.toml");
     EXPECT_EQ(actions_of(plan_for(input)), "");
-    EXPECT_THAT(plan_for(input).notes, testing::Contains(HasSubstr("avoid_faulty_network")));
+    EXPECT_THAT(plan_for(input).notes, testing::Each(Not(HasSubstr("avoid_faulty_network"))));
     input.volumes.uuids.clear();
     EXPECT_TRUE(plan_for(input).format.empty());
     EXPECT_THAT(refusal_of(input), HasSubstr("only --volume formats"));
@@ -363,6 +368,44 @@ TEST(setup_plan, advises_a_large_cluster_against_a_slow_volume) {
     EXPECT_THAT(plan_for(plain_cluster(8)).notes, Not(Contains(HasSubstr("IOPS"))));
     EXPECT_THAT(plan_for(plain_cluster(16)).notes,
                 Contains(ContainsRegex("^16 nodes need 10?[0-9]+ IOPS.* over (0.9|1.0) ms")));
+}
+
+TEST(setup_plan, writes_down_that_the_owner_wants_no_peers) {
+    auto input = plain_cluster(3);
+    input.wish.without_peers = true;
+    EXPECT_THAT(plan_for(input).new_config, HasSubstr("peers = false\n"));
+}
+
+TEST(setup_plan, writes_the_settings_of_the_examples) {
+    auto input = plain_cluster(4);
+    input.pacemaker.runs = true;
+    // The deadline is measured. The other keys name the usual paths, or are not diskhbd's.
+    const auto settings_of = [](const toml::table& root) {
+        auto all = config::settings_in(root);
+        std::erase_if(all, [](const auto& each) {
+            return each.first.ends_with(".read_deadline_ms") || each.first.starts_with("quorum.") ||
+                   each.second == fmt::format("\"{}\"", corosync_path_default) ||
+                   each.second == fmt::format("\"{}\"", ringd::socket_path_default);
+        });
+        return all;
+    };
+    unsigned count = 0;
+    for (const auto& file :
+         std::filesystem::directory_iterator(source_path("ha-configs/examples"))) {
+        const auto example =
+            file.path().extension() == ".toml" ? read_host_config(file.path()) : host_config();
+        if (example.rings.empty()) {
+            continue;
+        }
+        auto layout = health::layout_in(example);
+        layout.quorum.reset();
+        layout.service_rule = planned_service_rule(input);
+        EXPECT_EQ(settings_of(example.root),
+                  settings_of(daemon::parse_toml(planned_config(input, layout), "d.toml")))
+            << file.path();
+        ++count;
+    }
+    EXPECT_EQ(count, 3U);
 }
 
 TEST(setup_plan, closes_the_ring_only_under_a_manager) {

@@ -119,6 +119,21 @@ TEST_F(protection_test, names_a_closed_ring_and_asks_for_a_repair_only_while_the
     EXPECT_THAT(text(), Not(HasSubstr("firewall")));
 }
 
+TEST_F(protection_test, lets_nodes_differ_in_peers_only_by_a_default) {
+    const auto tell = [&](std::uint32_t id, const char* written, std::optional<std::string> used) {
+        auto& check = picture_.notes[id].check.emplace();
+        check.shared_keys = written;
+        check.keys_with_defaults = std::move(used);
+    };
+    tell(1, "peers = false", "peers = true");
+    tell(2, "peers = false", std::nullopt);  // version 0.6.0
+    tell(3, "peers = true", std::nullopt);
+    tell(4, "peers = false", "peers = false");
+    EXPECT_TRUE(checked().findings.empty());
+    tell(1, "peers = false", "peers = false");
+    EXPECT_THAT(for_nagios(checked()).second, HasSubstr("CRITICAL - diskhb.toml on n3 has peers"));
+}
+
 TEST_F(protection_test, advises_the_same_keys_on_all_nodes_that_tell_them) {
     const auto tell = [&](std::uint32_t id, const char* key) {
         picture_.notes[id].check.emplace().config_lines = std::vector<std::string>{"[paths]", key};
@@ -180,7 +195,7 @@ TEST_F(protection_test, never_improves_the_level_for_a_further_fault) {
         [&] { votes_.members.erase(5); },
         [&] { votes_.voters.erase(4); },
         [&] { votes_.is_quorate = false; },
-        [&] { picture_.notes[1].choice = "a lossy link"; },
+        [&] { picture_.notes[1].choice = "a lossy link", picture_.notes[1].faulty = {2}; },
         [&] { picture_.notes[4].choice = "a stall", picture_.notes[4].ring_stands_back = true; },
         [&] { picture_.notes[3].check.reset(); },
         [&] { tell(1, "error", "degraded"); },

@@ -124,17 +124,29 @@ TEST(settings_check, blames_only_the_daemon_that_reads_a_key) {
 TEST(settings_check, takes_a_default_that_is_written_out_for_no_change) {
     const auto plain = file(std::string(route) + "[quorum]");
     const auto written = file(
-        "interface = 'dhb0'\nio = 'auto'\nmax_iops = 20000\nmtu = 16000\npeers = false\n"
+        "interface = 'dhb0'\nio = 'auto'\nmax_iops = 20000\nmtu = 16000\n"
         "queue_length = 4000\n" +
         std::string(route) +
         "name = 'route-1'\ndown_after = 3\nup_after = 5\nprobe_interval_ms = 500\n"
-        "[paths]\navoid_faulty_network = false\nrelay = false\n"
+        "[paths]\nrelay = false\n"
         "[process]\nrealtime = 'auto'\nlog_level = 'debug'\n[control]\nrequest_port = 5420\n"
         "[quorum]\nscore = 0\ntie_breaker = 'lowest'\ninterval_ms = 500\ndrop_ms = 3000\n"
         "settle_ms = 1000\nmargin_ms = 500\nheuristics.mode = 'off'");
     EXPECT_EQ(settings_of(written), settings_of(plain));
     EXPECT_EQ(describe(diskhbd(written)), describe(diskhbd(plain)));
     EXPECT_EQ(describe(quorum_daemon(written)), describe(quorum_daemon(plain)));
+}
+
+TEST(seal_default, holds_for_a_quorum_disk_only_on_the_volumes_of_the_rings) {
+    auto sealed = host();
+    sealed.was_sealed = [](unsigned link) { return link == 1; };
+    const auto requires_seal = [&](const std::string& keys) {
+        return quorumd::parse_quorum_config(file(keys), "d.toml", sealed).key.requires_seal();
+    };
+    EXPECT_TRUE(requires_seal("[quorum]"));
+    EXPECT_FALSE(requires_seal("[quorum]\nvolumes = ['/dev/q']"));
+    EXPECT_FALSE(requires_seal("[quorum]\n[seal]\nrequired = false"));
+    EXPECT_FALSE(quorum_daemon(file("[quorum]")).key.requires_seal());
 }
 
 TEST(settings_check, is_silent_about_what_it_cannot_know_or_what_other_checks_tell) {

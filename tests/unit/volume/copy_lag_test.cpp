@@ -11,7 +11,7 @@ control::ring_peer_status peer(std::uint32_t node, double lag_us_p99, double lag
     control::ring_peer_status status;
     status.node = node;
     status.lag_us_p99 = lag_us_p99;
-    status.lag_us_most = lag_us_most;
+    status.lag_us_recent_most = lag_us_most;
     return status;
 }
 

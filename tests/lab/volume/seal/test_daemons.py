@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The daemons on a sealed volume, as a user that is not root: the volume is not formatted while they use it,
-they do not follow an unsealed one that is put in its place, and the last node starts alone.
+they do not follow an unsealed one that is put in its place, not even after a restart, and the last node starts alone.
 """
 import os
 import time
@@ -50,6 +50,16 @@ def replace_by_unsealed(lab, report):
     time.sleep(3)
     report.check_law(content_of(lab, lab.volume.device) == unsealed, "a daemon has written to the unsealed volume")
     report.check(states(lab) == [("refused", "lost")] * len(lab.nodes), f"ring and quorum volume are {states(lab)}")
+    report.step("the daemons start again")
+    for node in lab.nodes:
+        for name in ("diskhb-quorumd", "diskhbd"):
+            node.end_process(name)
+        node.start_diskhbd()
+        node.start_quorumd()
+    time.sleep(3)
+    report.check_law(content_of(lab, lab.volume.device) == unsealed, "a new daemon has written to the unsealed volume")
+    done = diskhb(lab.nodes[0], "check", "--local")
+    report.check("required = false" in " ".join(done.stdout.split()), f"the check names no remedy: {done.stdout}")
     report.step("a backup of the sealed one comes back")
     overwrite(lab, sealed)
     lab.wait_whole(60)

@@ -16,7 +16,6 @@ from stream import Stream
 from volume import Volume
 
 KEY = "/etc/diskhb/key"
-TOML = "/etc/diskhb/diskhb.toml"
 # The page moves from dhb0 on link 1 to dhb1 on link 2. These words make it move back.
 BACK = {"dhb0": "dhb1", "dhb1": "dhb0", "link = 2": "link = 1", "ring1_addr": "ring2_addr", r"linknumber:\s*1": r"linknumber:\s*2"}
 
@@ -68,9 +67,7 @@ def body(lab, report):
     report.step("SEAL")
     add_key(lab)
     old_id = move(lab, report, "sealed", {})
-    report.check("required = true" in str(seal_findings(first)), f"the check does not ask for [seal]: {seal_findings(first)}")
-    for node in lab.nodes:
-        shell(node, f"printf '\\n[seal]\\nrequired = true\\n' >>{TOML}")
+    report.check(not seal_findings(first), f"the check does not count on the record of the seal: {seal_findings(first)}")
 
     report.step("CHANGE THE KEY")
     add_key(lab)
