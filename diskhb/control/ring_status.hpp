@@ -236,7 +236,7 @@ struct node_path_status {
     // Of the worst network to the node that this node finds faulty; otherwise empty and 0.
     std::string interface {};
     double loss_ratio = 0;
-    // Missing before version 0.6.0, and if this node cannot tell, as without its volume.
+    // Missing if this node cannot tell, as without its volume.
     std::optional<loss_status> lost{};
 };
 BOOST_DESCRIBE_STRUCT(node_path_status, (),
@@ -246,23 +246,16 @@ BOOST_DESCRIBE_STRUCT(node_path_status, (),
 
 // What becomes of this node's services if it is cut off.
 struct services_status {
-    std::string rule;                   // the key `services`; empty if it is not set
+    std::string rule;  // the key `services` as it acts; empty without key and manager
     std::optional<bool> has_clients{};  // on Corosync's ports; missing if the host does not show it
     std::string reason;                 // for has_clients
-    bool would_move = false;
-    bool gives_up = false;                        // now
-    bool has_standby_process = false;             // which tells Pacemaker
-    bool has_ha_guests = false;                   // of Proxmox VE, on any node
-    bool has_time_limit = false;                  // max_on_ring_s
-    std::optional<std::uint32_t> returns_in_s{};  // the end of `gives_up`, if the network is back
-    // These are missing before version 0.6.0.
-    std::optional<bool> closes{};  // the ring, in a split that may harm a client
+    bool has_ha_guests = false;         // of Proxmox VE, on any node
+    std::optional<bool> closes{};       // the ring, in a split that may harm a client
     // Why this node could not show in a split that it reaches its clients; usually empty.
     std::optional<std::string> no_evidence{};
 };
 BOOST_DESCRIBE_STRUCT(services_status, (),
-                      (rule, has_clients, reason, would_move, gives_up, has_standby_process,
-                       has_ha_guests, has_time_limit, returns_in_s, closes, no_evidence))
+                      (rule, has_clients, reason, has_ha_guests, closes, no_evidence))
 
 struct paths_status {
     bool avoid_faulty_network = false;
@@ -272,8 +265,8 @@ struct paths_status {
     // Of this node's networks: "no_carrier", "gateway_lost", "gateway_answers" or "unknown".
     std::string port{};
     bool cut_off = false;    // from a better side, now or a short time ago
-    std::string evidence{};  // whose port has failed, or that nobody can tell; usually empty
-    std::optional<services_status> services{};  // missing before version 0.4.0
+    std::string evidence{};  // whose port has failed; usually empty
+    std::optional<services_status> services{};
 };
 BOOST_DESCRIBE_STRUCT(paths_status, (),
                       (avoid_faulty_network, nodes, problems, failures, port, cut_off, evidence,
@@ -287,7 +280,7 @@ struct relayed_port_status {
     std::string neighbour_name;
     std::string interface;  // on this node, which is one of the two
     std::vector<std::string> addresses;
-    std::optional<bool> proven{};  // a witness answers through it; missing before version 0.5.0
+    std::optional<bool> proven{};  // a witness answers through it
     std::string shortfall{};       // why services cannot count on it; only `node` tells that
 };
 BOOST_DESCRIBE_STRUCT(relayed_port_status, (),

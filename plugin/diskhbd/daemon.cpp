@@ -536,7 +536,7 @@ void ring_daemon::handle_request(const std::string& line,
             return;
         case control::request_verb::services:
             episodes_.take_request(line);
-            answer(paths_->manager().answer(line));
+            answer(paths_->manager().answer());
             return;
         case control::request_verb::episodes:
             episodes_.answer(request.after, answer);

@@ -15,10 +15,8 @@ namespace diskhb::daemon {
 
 namespace {
 
-constexpr const char* network_file = "diskhbd.network";
-
-std::string record_path(const std::string& socket, const char* name) {
-    return std::filesystem::path(socket).replace_filename(name);
+std::string record_path(const std::string& socket) {
+    return std::filesystem::path(socket).replace_filename("diskhbd.network");
 }
 
 std::chrono::seconds age_of(std::uint64_t written_ns) {
@@ -27,16 +25,16 @@ std::chrono::seconds age_of(std::uint64_t written_ns) {
 
 }  // namespace
 
+// The words keep their places, since programs of version 0.6.0 use the file during an upgrade.
 network_record read_network_record(const std::string& socket) {
     network_record record;
     std::uint64_t written_ns = 0;
-    std::istringstream words(content_of(record_path(socket, network_file)));
-    words >> record.is_cut_off >> record.takes_over >> record.had_gateway >> record.has_left >>
-        record.had_network >> record.alone_since_ns >> written_ns;
-    const bool is_valid =
-        words && record.alone_since_ns >= 0 && age_of(written_ns) < network_record::lifetime;
-    words >> record.gives_up >> record.serves_nodes_alone;  // version 0.3.0 writes neither
-    words >> record.closing_reason >> record.closed_for >> record.is_lasting;
+    std::string unused;
+    std::istringstream words(content_of(record_path(socket)));
+    words >> record.is_cut_off >> record.takes_over >> unused >> unused >> record.had_network >>
+        unused >> written_ns >> unused >> record.serves_nodes_alone >> record.closing_reason >>
+        record.closed_for >> unused;
+    const bool is_valid = words && age_of(written_ns) < network_record::lifetime;
     for (std::uint32_t node_id = 0; words >> node_id;) {
         record.closed.insert(node_id);
     }
@@ -45,14 +43,11 @@ network_record read_network_record(const std::string& socket) {
 
 std::string write_network_record(const std::string& socket, const network_record& record) {
     return cli::write_record(
-        record_path(socket, network_file),
-        fmt::format("{:d} {:d} {:d} {:d} {:d} {} {} {:d} {:d} {} {} {:d} {}", record.is_cut_off,
-                    record.takes_over, record.had_gateway, record.has_left, record.had_network,
-                    record.alone_since_ns, system_clock().now_ns(), record.gives_up,
+        record_path(socket),
+        fmt::format("{:d} {:d} 0 0 {:d} 0 {} 0 {:d} {} {} {:d} {}", record.is_cut_off,
+                    record.takes_over, record.had_network, system_clock().now_ns(),
                     record.serves_nodes_alone, record.closing_reason, record.closed_for,
-                    record.is_lasting, fmt::join(record.closed, " ")));
+                    !record.closed.empty(), fmt::join(record.closed, " ")));
 }
-
-std::string roles_path(const std::string& socket) { return record_path(socket, "diskhbd.roles"); }
 
 }  // namespace diskhb::daemon

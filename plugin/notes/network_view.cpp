@@ -18,7 +18,6 @@ constexpr unsigned gateway_flag = 4;
 constexpr unsigned ipv6_flag = 8;
 constexpr unsigned gate_shift = 2;
 constexpr unsigned uncarried_flag = 16;
-constexpr unsigned deadline_flag = 32;
 
 std::size_t size_of(const network_report& report) {
     std::size_t bytes = report_bytes + (report.split ? 1 : 0);
@@ -128,7 +127,7 @@ std::size_t encode(network_report report, std::span<std::byte> room) {
     store(room, 0, report_magic);
     store(room, 1, static_cast<std::uint8_t>(report.qnetd));
     store(room, 2, static_cast<std::uint8_t>(report.networks.size()));
-    store(room, 3, report.returns_in_s);
+    store(room, 3, std::uint16_t{0});  // reserved
     std::size_t at = report_bytes;
     for (const network_view& network : report.networks) {
         store(room, at, network.key.id);
@@ -154,8 +153,7 @@ std::size_t encode(network_report report, std::span<std::byte> room) {
         store(room, at++,
               static_cast<std::uint8_t>(static_cast<unsigned>(split->reach) |
                                         static_cast<unsigned>(split->gate) << gate_shift |
-                                        (split->has_uncarried_subnet ? uncarried_flag : 0) |
-                                        (split->closes_at_deadline ? deadline_flag : 0)));
+                                        (split->has_uncarried_subnet ? uncarried_flag : 0)));
     }
     return at;
 }
@@ -164,8 +162,7 @@ std::optional<network_report> parse_network_report(std::span<const std::byte> by
     if (bytes.size() < report_bytes || load<std::uint8_t>(bytes, 0) != report_magic) {
         return std::nullopt;
     }
-    network_report report{
-        {}, state_in(load<std::uint8_t>(bytes, 1)), load<std::uint16_t>(bytes, 3)};
+    network_report report{{}, state_in(load<std::uint8_t>(bytes, 1))};
     const unsigned count = load<std::uint8_t>(bytes, 2);
     bytes = bytes.subspan(report_bytes);
     for (unsigned index = 0; index < count; ++index) {
@@ -179,7 +176,7 @@ std::optional<network_report> parse_network_report(std::span<const std::byte> by
         const unsigned flags = load<std::uint8_t>(bytes, 0);
         report.split = {static_cast<client_reach>(flags & 3U),
                         static_cast<ring_gate>(flags >> gate_shift & 3U),
-                        (flags & uncarried_flag) != 0, (flags & deadline_flag) != 0};
+                        (flags & uncarried_flag) != 0};
     }
     return count == 0 ? std::nullopt : std::optional(std::move(report));
 }

@@ -81,7 +81,6 @@ struct split_report {
     client_reach reach = client_reach::unknown;
     ring_gate gate = ring_gate::open;
     bool has_uncarried_subnet = false;  // it is lost, and `peers` does not replace it
-    bool closes_at_deadline = false;    // of its standby, since that costs it its quorum
     bool operator==(const split_report&) const = default;
 };
 
@@ -91,8 +90,7 @@ struct network_report {
 
     std::vector<network_view> networks;  // the most important first
     network_state qnetd = network_state::unknown;
-    std::uint16_t returns_in_s = 0;       // the teller's standby ends then; 0: not known
-    std::optional<split_report> split{};  // missing before version 0.6.0
+    std::optional<split_report> split{};  // the choice of paths adds it
     bool operator==(const network_report&) const = default;
 };
 

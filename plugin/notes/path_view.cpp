@@ -17,13 +17,12 @@ constexpr std::size_t header_bytes = 4;
 constexpr std::size_t entry_bytes = 4;
 constexpr unsigned ring_shift = 1;
 constexpr unsigned stand_back_shift = 3;
-// Bits 5 and 6 of an entry must stay 0: they would let version 0.2.0 block a link.
+// Bits 5 and 6 of an entry, and bit 6 of the flags, are reserved and must stay 0.
 constexpr unsigned device_vote_flag = 1;
 constexpr unsigned acknowledges_flag = 2;
 constexpr unsigned port_shift = 2;
 constexpr unsigned takes_over_flag = 16;
 constexpr unsigned newcomer_flag = 32;
-constexpr unsigned gives_up_flag = 64;
 constexpr unsigned other_network_flag = 128;
 constexpr unsigned reach_differs_flag = 128;
 
@@ -56,7 +55,6 @@ node_note encode(const path_view& view) {
                                     static_cast<unsigned>(view.port) << port_shift |
                                     (view.takes_over ? takes_over_flag : 0) |
                                     (view.is_newcomer ? newcomer_flag : 0) |
-                                    (view.gives_up ? gives_up_flag : 0) |
                                     (view.has_lost_other_network ? other_network_flag : 0)));
     store(bytes, count_at, static_cast<std::uint8_t>(view.entries.size()));
     std::size_t at = header_bytes;
@@ -110,7 +108,6 @@ std::optional<path_view> parse_path_view(std::span<const std::byte> bytes) {
                      .port = static_cast<port_state>(own_flags >> port_shift & 3U),
                      .takes_over = (own_flags & takes_over_flag) != 0,
                      .is_newcomer = (own_flags & newcomer_flag) != 0,
-                     .gives_up = (own_flags & gives_up_flag) != 0,
                      .has_lost_other_network = (own_flags & other_network_flag) != 0,
                      .report = rules::parse_network_report(rest)};
 }

@@ -14,7 +14,7 @@
 namespace diskhb::ringd {
 
 // Why the ring carries nothing of Corosync between two nodes. On-disk format: do not change the
-// values.
+// values. `time_limit` stands for each close.
 enum class stand_back : std::uint8_t { no = 0, partial = 1, unsteady = 2, time_limit = 3 };
 const char* name_of(stand_back why) noexcept;
 
@@ -50,11 +50,10 @@ struct path_view {
     std::vector<path_entry> entries;
     bool acknowledges = false;  // the writer sends receipts for knet's packets
     port_state port = port_state::unknown;
-    bool takes_over = false;   // from a worse side; the writer would win a tie on the disk
-    bool is_newcomer = false;  // since its boot, no network has reached another node
-    bool gives_up = false;     // its services
+    bool takes_over = false;              // the writer would win a tie on the disk
+    bool is_newcomer = false;             // since its boot, no network has reached another node
     bool has_lost_other_network = false;  // that of its clients, which Corosync does not use
-    std::optional<rules::network_report> report{};  // missing before version 0.5.0
+    std::optional<rules::network_report> report{};  // missing if it is not known, or has no room
 
     const path_entry* find(std::uint32_t node_id) const noexcept;
     bool operator==(const path_view&) const = default;

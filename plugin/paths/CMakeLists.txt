@@ -6,6 +6,6 @@ target_sources(diskhb_paths PRIVATE flow_watch.cpp link_muter.cpp loss_proof.cpp
     replay/decision_store.cpp replay/path_recorder.cpp replay/reason_watch.cpp replay/step_tape.cpp
     tap/packet_log.cpp tap/packet_tap.cpp tap/tapped_flow.cpp)
 target_sources(diskhb_paths_policy PRIVATE policy/blame_policy.cpp policy/closing_policy.cpp
-    policy/cluster_map.cpp policy/copy_policy.cpp policy/path_policy.cpp policy/quorum_forecast.cpp
-    policy/side_ranking.cpp policy/split_evidence.cpp)
+    policy/cluster_map.cpp policy/copy_policy.cpp policy/path_policy.cpp policy/side_ranking.cpp
+    policy/split_evidence.cpp)
 target_sources(diskhb_config PRIVATE keys/path_config.cpp)

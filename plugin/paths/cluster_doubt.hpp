@@ -9,7 +9,7 @@
 namespace diskhb::ringd {
 
 inline host_input host_input_of(const std::vector<peer_sight>& peers, const blame& blamed) {
-    host_input found{.is_in_doubt = blamed.is_apart, .has_standby = blamed.gives_up};
+    host_input found{.is_in_doubt = blamed.is_apart};
     for (const peer_sight& peer : peers) {
         // knet takes seconds to give a link up, and the evidence should be ready by then.
         const bool is_failing = peer.unanswered_for >= std::chrono::milliseconds(300) ||
@@ -25,7 +25,6 @@ inline host_input host_input_of(const std::vector<peer_sight>& peers, const blam
             if (is_missed || (blamed.is_apart && (peer.up | peer.answering) == 0)) {
                 found.told_apart.push_back(*peer.view->report);
             }
-            found.has_standby |= peer.view->gives_up;
         }
     }
     return found;

@@ -16,9 +16,9 @@ namespace diskhb::ringd {
 // - network_avoided (warning): a network link to another node is faulty, and Corosync's packets
 //   are duplicated to the ring; the text names the fault
 // - network_is_back (info): that link is sound again, or the ring no longer makes up for it
-// - node_cut_off (warning): this node has lost its network, and another partition has not; services
-//   leave it if clients use that network
-// - node_reachable (info): services may use this node again
+// - node_cut_off (warning): this node has lost its network, and another partition has not; the
+//   attribute diskhb-cut-off becomes 1
+// - node_reachable (info): the network of this node has been steady again
 
 namespace {
 
@@ -48,9 +48,10 @@ double seconds_of(std::chrono::nanoseconds time) {
 }
 
 std::string stand_back_text(std::uint32_t node_id, const peer_choice& choice) {
+    // A node of version 0.6.0 may close its ring without a cause in its view.
     if (choice.stands_back == stand_back::time_limit) {
-        return fmt::format("{} is cut off, and keeps out so that its services can run elsewhere",
-                           choice.is_theirs ? fmt::format("node {}", node_id) : "this node");
+        return fmt::format(
+            "node {} is cut off, and keeps out so that its services can run elsewhere", node_id);
     }
     if (choice.stands_back == stand_back::unsteady) {
         return choice.is_theirs
@@ -62,11 +63,6 @@ std::string stand_back_text(std::uint32_t node_id, const peer_choice& choice) {
                ? fmt::format("it cannot join this node to all that node {} reaches", node_id)
                : fmt::format("it does not join nodes {} and {}, and Corosync needs all or none",
                              choice.gap.first, choice.gap.second);
-}
-
-// ring_closed tells each close. Those that the releases before it had keep their message too.
-bool is_standing_back(const peer_choice& choice) noexcept {
-    return choice.cause.reason <= closing_reason::deadline;
 }
 
 // Adds the counts; returns the worst network to the node that is faulty, if any.
@@ -148,27 +144,9 @@ std::string closing_text(const peer_choice& choice,
     return choice.muted == 0 ? text : text + ", and Corosync gets nothing from the lossy link";
 }
 
-std::string evidence_text(const path_decision& decision, rules::manager_state manager,
-                          const std::map<std::uint32_t, std::string>& names) {
-    const blame& now = decision.blamed;
+std::string evidence_text(const blame& now, const std::map<std::uint32_t, std::string>& names) {
     const char* const fault = shortfall_text(now.cause);
-    std::string text = fault == nullptr ? "" : fmt::format("{} {}", names.at(now.node_id), fault);
-    if (decision.needs_evidence) {
-        return text;  // no standby acts
-    }
-    if (now.is_apart && now.node_id == 0) {
-        text = "diskhb cannot tell whose network has failed, so no service moves";
-    }
-    for (const auto& [node_id, role] : now.roles) {
-        if (has_manager(manager) && rules::gives_up(role) && names.contains(node_id)) {
-            text += fmt::format("{}services avoid {} until its network is steady",
-                                text.empty() ? "" : "; ", names.at(node_id));
-            if (const auto end = now.returns_in_s.find(node_id); end != now.returns_in_s.end()) {
-                text += fmt::format(", which is in {} s", end->second);
-            }
-        }
-    }
-    return text;
+    return fault == nullptr ? "" : fmt::format("{} {}", names.at(now.node_id), fault);
 }
 
 std::vector<path_event> path_report::take(std::uint32_t node_id, const peer_choice& choice,
@@ -214,8 +192,7 @@ std::vector<path_event> path_report::take(std::uint32_t node_id, const peer_choi
     }
     now.changes =
         before.changes + events.size() + (now.ring_stands_back != before.ring_stands_back ? 1 : 0);
-    if (now.ring_stands_back && (facts.closing.empty() || is_standing_back(choice)) &&
-        standing_back_.insert(node_id).second) {
+    if (now.ring_stands_back && facts.closing.empty() && standing_back_.insert(node_id).second) {
         events.push_back({true, fmt::format("the ring stands back from {}: {}", who(), now.detail),
                           daemon::message_id::ring_stands_back});
     } else if (!now.ring_stands_back && facts.closing.empty() &&

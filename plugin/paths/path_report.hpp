@@ -29,10 +29,8 @@ struct path_facts {
 
 // For a change of blame::is_cut_off.
 path_event mark_event(const blame& now);
-// Whose port has failed, or that nobody can tell. Empty if no node is apart, or the sizes of the
-// sides tell it.
-std::string evidence_text(const path_decision& decision, rules::manager_state manager,
-                          const std::map<std::uint32_t, std::string>& names);
+// Whose port has failed. Empty if no node is apart, or nothing but the sizes of the sides tells it.
+std::string evidence_text(const blame& now, const std::map<std::uint32_t, std::string>& names);
 // Why the ring to a node is closed, and until when. Empty unless it passes nothing.
 std::string closing_text(const peer_choice& choice,
                          const std::map<std::uint32_t, std::string>& names);

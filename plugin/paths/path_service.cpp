@@ -154,10 +154,11 @@ bool is_avoided(const network_finding& found, const path_decision& decision) {
 }
 
 closing_cause cause_in(const daemon::network_record& record) noexcept {
-    const bool is_known = record.closing_reason != 0 &&
-                          record.closing_reason <= static_cast<unsigned>(closing_reason::by_other);
+    const bool is_known =
+        record.closing_reason >= static_cast<unsigned>(closing_reason::unserved) &&
+        record.closing_reason <= static_cast<unsigned>(closing_reason::by_other);
     return {
-        is_known ? static_cast<closing_reason>(record.closing_reason) : closing_reason::time_limit,
+        is_known ? static_cast<closing_reason>(record.closing_reason) : closing_reason::no_evidence,
         record.closed_for};
 }
 
@@ -180,17 +181,7 @@ path_service::path_service(const std::vector<std::unique_ptr<running_ring>>& rin
 void path_service::start(const daemon_config& config, const daemon::network_record& former) {
     socket_ = config.control_socket;
     record_ = former;
-    const nanoseconds since(former.alone_since_ns);
-    closing_policy::memory closing{since.count() == 0 ? std::nullopt : std::optional(since),
-                                   former.had_network, cause_in(former), former.closed,
-                                   former.is_lasting};
-    if (former.has_left && former.closed.empty()) {  // by a version before 0.6.0
-        for (const auto& [node_id, votes] : config.paths.rules.votes) {
-            closing.closed.insert(node_id);
-        }
-        closing.closed.erase(config.node_id);
-    }
-    policy_.resume(closing, {former.is_cut_off, former.gives_up},
+    policy_.resume({former.had_network, cause_in(former), former.closed}, {former.is_cut_off},
                    nanoseconds(system_clock().now_ns()));
     faults_ = loss_report(cli::is_corosync_running());
     manager_.start();
@@ -251,9 +242,9 @@ void path_service::step() {
     const nanoseconds now(system_clock().now_ns());
     const auto answer = corosync_.latest();
     config_ = with_nodes(loaded_, answer.nodes);
+    config_.rules.services = rule_in_force(config_.rules.services, manager_.has_manager());
     if (answer.is_refused || has_only(ring_links_, answer)) {
         // Or the ring would wait for ever: for Corosync, or for a network that it does not have.
-        config_.rules.on_ring_most.reset();
         config_.rules.services = service_rule::stay;
     }
     read_rings(now);
@@ -273,14 +264,14 @@ void path_service::step() {
         findings);
 
     const auto own = sensor_.latest().own;
-    const auto manager = manager_.latest();
+    const proxmox_state proxmox = manager_.proxmox();
     path_input input{has_corosync(answer),
                      flows_.is_working(),
                      answer.votes,
                      {},
-                     network_of(*own, manager),
+                     network_of(*own, proxmox),
                      is_drill,
-                     manager};
+                     proxmox};
     input.has_corosync &= std::exchange(losses_, answer.losses) == answer.losses;
     std::vector<std::uint32_t> others;
     for (const auto& [node_id, votes] : config_.rules.votes) {
@@ -293,7 +284,7 @@ void path_service::step() {
     apply(decision_);
     muter_.step(decision_, config_, findings, *own);
     keep_record(input, now);
-    tell_manager(input);
+    manager_.publish({decision_.blamed.is_cut_off, nodes_on_ring(input, decision_, config_.rules)});
     name_partners(answer);
     for (auto& [address, found] : findings) {
         found.is_avoided = is_avoided(found, decision_);
@@ -309,7 +300,7 @@ void path_service::step() {
 }
 
 // What a sensor has found that hangs, or cannot read the host, is no evidence.
-rules::own_network path_service::network_of(const own_states& own, rules::manager_state manager) {
+rules::own_network path_service::network_of(const own_states& own, proxmox_state proxmox) {
     rules::own_network network = own.summary;
     const bool is_blind = !own.tables || std::chrono::steady_clock::now() - own.taken_at >= 700ms;
     blind_for_ = is_blind ? std::min(blind_for_ + 1, steps_until_blind) : 0;
@@ -319,7 +310,7 @@ rules::own_network path_service::network_of(const own_states& own, rules::manage
     }
     const std::lock_guard lock(mutex_);
     network.has_uncarried_subnet = !uncarried_.empty();
-    const bool counts = network.has_uncarried_subnet && needs_all_subnets(config_.rules, manager);
+    const bool counts = network.has_uncarried_subnet && needs_all_subnets(config_.rules, proxmox);
     uncarried_for_ = counts ? std::min(uncarried_for_ + 1, steps_until_uncarried) : 0;
     return network;
 }
@@ -425,21 +416,14 @@ void path_service::apply(const path_decision& decision) {
 }
 
 void path_service::keep_record(const path_input& input, nanoseconds now) {
-    const rules::own_network& network = input.network;
     const auto closing = policy_.remembered();
-    const daemon::network_record record{
-        decision_.blamed.is_cut_off,
-        decision_.view && decision_.view->takes_over,
-        record_.had_gateway || network.port == port_state::gateway_answers,
-        !closing.closed.empty(),
-        closing.had_network,
-        closing.alone_since.value_or(nanoseconds(0)).count(),
-        decision_.blamed.gives_up,
-        network.serves_nodes_alone,
-        static_cast<unsigned>(closing.cause.reason),
-        closing.cause.node_id,
-        closing.is_lasting,
-        closing.closed};
+    const daemon::network_record record{decision_.blamed.is_cut_off,
+                                        decision_.view && decision_.view->takes_over,
+                                        closing.had_network,
+                                        input.network.serves_nodes_alone,
+                                        static_cast<unsigned>(closing.cause.reason),
+                                        closing.cause.node_id,
+                                        closing.closed};
     if (record.is_cut_off != record_.is_cut_off) {
         log_event(log_, mark_event(decision_.blamed));
     }
@@ -447,22 +431,6 @@ void path_service::keep_record(const path_input& input, nanoseconds now) {
         record_error_ = daemon::write_network_record(socket_, record);
         renew_at_ = now + daemon::network_record::renewal;
     }
-}
-
-void path_service::tell_manager(const path_input& input) {
-    rules::network_outlook outlook{
-        {}, decision_.blamed.is_cut_off, nodes_on_ring(input, decision_, config_.rules)};
-    if (config_.rules.moves_services()) {
-        // Pacemaker needs a moment to show what Corosync has found.
-        const auto lost_after = std::chrono::ceil<std::chrono::seconds>(
-            config_.rules.token + config_.rules.consensus + 3s);
-        // A member that is fenced from the storage alone would keep its addresses. One that loses
-        // its quorum stops them, and Pacemaker fences it.
-        const auto deadline =
-            config_.rules.stop_deadline + (decision_.do_others_close ? lost_after : 0s);
-        outlook.roles = {config_.rules.node_id, deadline, decision_.blamed.roles, lost_after};
-    }
-    manager_.publish(outlook);
 }
 
 loss_sight path_service::loss_sight_of(std::uint32_t node_id,
@@ -523,15 +491,17 @@ void path_service::tell(const path_input& input, const peer_states& peers, const
             log_event(log_, event);
         }
     }
+    const auto obstacles =
+        config_.must_avoid_faulty_network ? flows_.obstacles() : std::vector<std::string>();
     control::paths_status status{
-        config_.avoids_faulty_network,
+        config_.must_avoid_faulty_network || flows_.is_working(),
         with_losses(input, answer),
         problems(input, answer, findings),
-        flows_.obstacles(),
+        obstacles,
         name_of(input.network.port),
         decision_.blamed.is_cut_off,
-        input.is_drill ? "" : evidence_text(decision_, input.manager, config_.names),
-        services_report(config_, decision_, input.manager, own)};
+        input.is_drill ? "" : evidence_text(decision_.blamed, config_.names),
+        services_report(config_, decision_, input.proxmox, own)};
     for (const std::string& each : failures(own)) {
         status.failures.push_back(each);
         status.problems.push_back(each);
@@ -569,7 +539,7 @@ void path_service::find_episodes(const path_input& input, const peer_states& pee
     }
     const clock_reading now = read_clocks();
     const auto found = finder_.step(facts, now.steady);
-    episodes_.step(found, decision_.blamed.returns_in_s, now);
+    episodes_.step(found, now);
     for (const log_line& line : journal_.step(found, config_.names)) {
         log_event(log_, {line.level != log_level::info, line.text, line.message_id});
     }
@@ -632,13 +602,16 @@ std::vector<std::string> path_service::problems(const path_input& input,
     for (const auto& [address, found] : findings) {
         add(found.error);
     }
+    if (!config_.must_avoid_faulty_network) {
+        return all;
+    }
     std::ranges::for_each(flows_.obstacles(), add);
     for (const peer_sight& peer : input.peers) {
         if (input.has_tap && peer.is_ring_sound && peer.view && !peer.view->acknowledges) {
-            add(fmt::format(
-                "no packet to node {} is duplicated, because it sends no receipts; upgrade "
-                "diskhb there, and set avoid_faulty_network",
-                peer.node_id));
+            add(
+                fmt::format("no packet to node {} is duplicated, because it sends no receipts; set "
+                            "avoid_faulty_network there",
+                            peer.node_id));
         }
     }
     return all;

@@ -77,10 +77,9 @@ class path_service {
                         const network_findings& findings) const;
     flow_facts facts_of(std::uint32_t node_id, unsigned link,
                         const link_monitor::answer& answer) const;
-    rules::own_network network_of(const own_states& own, rules::manager_state manager);
+    rules::own_network network_of(const own_states& own, proxmox_state proxmox);
     void apply(const path_decision& decision);
     void keep_record(const path_input& input, nanoseconds now);
-    void tell_manager(const path_input& input);
     loss_sight loss_sight_of(std::uint32_t node_id, const link_monitor::answer& answer) const;
     std::vector<control::node_path_status> with_losses(const path_input& input,
                                                        const link_monitor::answer& answer);

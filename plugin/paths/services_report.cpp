@@ -28,19 +28,12 @@ std::vector<std::string> lost_client_networks(const std::vector<network_facts>& 
 }
 
 control::services_status services_report(const path_config& config, const path_decision& decision,
-                                         rules::manager_state manager, const host_states& own) {
-    using enum rules::manager_state;
-    const path_rules& settings = config.rules;
-    const blame& blamed = decision.blamed;
+                                         proxmox_state proxmox, const host_states& own) {
+    const service_rule rule = config.host_services.value_or(config.rules.services);
     control::services_status status{
-        .rule = name_of(config.host_services.value_or(settings.services)),
+        .rule = config.host_services == service_rule::unset ? "auto" : name_of(rule),
         .reason = own.use.reason,
-        .would_move = settings.moves_services() && own.summary.is_affected(settings.services),
-        .gives_up = blamed.gives_up,
-        .has_standby_process = manager == pacemaker_busy || manager == pacemaker_settled ||
-                               manager == pacemaker_unfenced,
-        .has_ha_guests = manager == proxmox,
-        .has_time_limit = settings.on_ring_most.has_value(),
+        .has_ha_guests = proxmox == proxmox_state::with_ha_guests,
         .closes = decision.needs_evidence,
         .no_evidence = decision.needs_evidence ? own.no_evidence : ""};
     if (own.use.users != net::port_users::unknown) {
@@ -48,9 +41,6 @@ control::services_status services_report(const path_config& config, const path_d
     }
     if (own.summary.has_lost_other_network) {
         status.reason += ", which has failed";
-    }
-    if (blamed.returns_in_s.contains(settings.node_id)) {
-        status.returns_in_s = blamed.returns_in_s.at(settings.node_id);
     }
     return status;
 }

@@ -11,7 +11,7 @@
 namespace diskhb::ringd {
 
 control::services_status services_report(const path_config& config, const path_decision& decision,
-                                         rules::manager_state manager, const host_states& own);
+                                         proxmox_state proxmox, const host_states& own);
 // One line for each network of clients that this node has lost, although Corosync does not use it.
 std::vector<std::string> lost_client_networks(const std::vector<network_facts>& networks);
 

@@ -100,7 +100,7 @@ void host_sensor::aim(const std::optional<way_out>& qnetd,
 }
 
 host_states host_sensor::step(const host_input& input, question_list& questions) {
-    is_calm_ = !input.is_in_doubt && !input.has_standby;
+    is_calm_ = !input.is_in_doubt;
     const bool is_new_doubt = std::exchange(nodes_missed_, input.nodes_missed) < input.nodes_missed;
     if (vanished_for_ != 0 && !input.is_in_doubt) {
         --vanished_for_;
@@ -293,7 +293,6 @@ host_states host_sensor::states(bool has_relay) {
     }
     summary.serves_nodes_alone = served_nodes_alone_;
     summary.has_lost_other_network = served_nodes_alone_ && has_lost_other;
-    summary.has_lost_qnetd = is_lost(qnetd_.state());
     summary.is_relayed = are_clients_relayed(found);
     for (network_facts& each : found.networks) {
         if (!summary.is_relayed && each.relay == relay_state::complete &&

@@ -43,7 +43,6 @@ struct relay_input {
 struct host_input {
     std::vector<rules::network_report> told{};  // by the other nodes
     bool is_in_doubt = false;                   // all networks to a living node are silent
-    bool has_standby = false;                   // any node has given up its services
     std::set<net::ip_address> doubted{};        // own addresses from which a living node is missed
     std::vector<answer> answers{};
     bool may_ask = true;  // this process has the right

@@ -30,7 +30,7 @@ class sensed_network {
     static constexpr unsigned sign_lasts = 600;
 
     struct moment {
-        bool is_calm = true;  // no living node is apart or in standby
+        bool is_calm = true;  // no living node is apart
         bool is_in_doubt = false;
         bool is_asked = true;
         bool has_relay = false;

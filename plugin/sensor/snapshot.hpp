@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// All that the sensor knows at one moment, as plain data. The standby, leaving, `peers`, routes,
+// All that the sensor knows at one moment, as plain data. Closing, `peers`, routes,
 // the relay, hosts without Corosync and the status read nothing else about the network.
 #pragma once
 

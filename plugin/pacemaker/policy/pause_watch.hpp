@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "plugin/paths/policy/node_role.hpp"
+#include "plugin/paths/policy/network_outlook.hpp"
 
 namespace diskhb::rules {
 

@@ -8,7 +8,7 @@
 
 #include "control/control_client.hpp"
 #include "plugin/pacemaker/unit/tool_run.hpp"
-#include "plugin/paths/policy/node_role.hpp"
+#include "plugin/paths/policy/network_outlook.hpp"
 
 namespace diskhb::pacemaker {
 

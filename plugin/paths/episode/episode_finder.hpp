@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Finds the episodes of all kinds but standby and fencing, about this node and the others
+// Finds the episodes of all kinds but fencing, about this node and the others
 // (doc/design/episodes.md). No decision depends on it. A pure state machine; not thread-safe.
 #pragma once
 

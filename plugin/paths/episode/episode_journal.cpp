@@ -29,10 +29,6 @@ std::string name_in(const std::map<std::uint32_t, std::string>& names, std::uint
 std::string why_closed(closing_cause cause, const std::map<std::uint32_t, std::string>& names) {
     const std::string who = name_in(names, cause.node_id);
     switch (cause.reason) {
-        case closing_reason::time_limit:
-            return fmt::format("{} had no network for max_on_ring_s", who);
-        case closing_reason::deadline:
-            return fmt::format("{} was not empty at stop_deadline_s", who);
         case closing_reason::unserved:
             return fmt::format("clients could not reach {}", who);
         case closing_reason::no_evidence:

@@ -22,7 +22,7 @@ void shift_times(control::episode& one, std::int64_t by_ms) {
     };
     shift(one.began_ms);
     shift(one.last_began_ms);
-    for (auto* const time : {&one.ended_ms, &one.ends_at_ms, &one.deadline_at_ms}) {
+    for (auto* const time : {&one.ended_ms, &one.ends_at_ms}) {
         if (*time) {
             shift(**time);
         }
@@ -33,17 +33,16 @@ void end_at(control::episode& one, std::int64_t time_ms, episode_end how) {
     one.ended_ms = std::max(time_ms, one.last_began_ms);
     one.end = how;
     one.longest_ms = std::max(one.longest_ms, *one.ended_ms - one.last_began_ms);
-    one.ends_at_ms = one.deadline_at_ms = std::nullopt;
+    one.ends_at_ms = std::nullopt;
 }
 
-// Returns whether it has changed. Some countdowns are known only in whole seconds.
-bool follow_countdown(control::episode& one, std::optional<episode_time> ends_at) {
+// A countdown that is read anew in each step is no change.
+void follow_countdown(control::episode& one, std::optional<episode_time> ends_at) {
     constexpr std::int64_t rounding_ms = 1500;
     const auto fresh = ends_at ? std::optional(ends_at->count()) : std::nullopt;
-    if (fresh && one.ends_at_ms && std::abs(*fresh - *one.ends_at_ms) <= rounding_ms) {
-        return false;
+    if (!fresh || !one.ends_at_ms || std::abs(*fresh - *one.ends_at_ms) > rounding_ms) {
+        one.ends_at_ms = fresh;
     }
-    return std::exchange(one.ends_at_ms, fresh) != fresh;
 }
 
 std::string bounded(const std::string& text) {
@@ -52,15 +51,15 @@ std::string bounded(const std::string& text) {
 
 }  // namespace
 
-void episode_list::step(std::span<const sighting> all, const standby_ends& returns_in_s,
-                        const clock_reading& now) {
+void episode_list::step(std::span<const sighting> all, const clock_reading& now) {
     follow_clock(now);
     for (const sighting& each : all) {
         take(each);
     }
     for (entry& each : entries_) {
-        if (each.told_at && each.is_in_force()) {
-            follow_told(each, returns_in_s, now.steady);
+        if (each.told_at && each.is_in_force() && now.steady - *each.told_at >= untold_most) {
+            end_at(each, each.told_at->count(), episode_end::unknown);
+            ++changes_;
         }
     }
 }
@@ -137,8 +136,7 @@ void episode_list::take_request(const control::json& request, const clock_readin
 }
 
 void episode_list::take_told(control::episode told, episode_time now) {
-    const bool is_theirs = told.kind == episode_kind::standby || told.kind == episode_kind::fencing;
-    if (!is_theirs || told.id.empty() || told.id.size() > id_bytes_most ||
+    if (told.kind != episode_kind::fencing || told.id.empty() || told.id.size() > id_bytes_most ||
         printable(told.id) != told.id || told.id.starts_with(incarnation_)) {
         return;
     }
@@ -159,27 +157,8 @@ void episode_list::take_told(control::episode told, episode_time now) {
         ++changes_;
         return;
     }
-    if (told.is_in_force() && !told.ends_at_ms) {
-        told.ends_at_ms = known->ends_at_ms;
-    }
     changes_ += static_cast<const control::episode&>(*known) == told ? 0 : 1;
     *known = {std::move(told), now};
-}
-
-// Only diskhbd knows for how long a network has been steady.
-void episode_list::follow_told(entry& told, const standby_ends& returns_in_s, episode_time now) {
-    if (const episode_time told_at = told.told_at.value_or(now); now - told_at >= untold_most) {
-        end_at(told, told_at.count(), episode_end::unknown);
-        ++changes_;
-    } else if (told.kind == episode_kind::standby) {
-        const auto left = returns_in_s.find(told.node);
-        changes_ +=
-            follow_countdown(told, left == returns_in_s.end()
-                                       ? std::nullopt
-                                       : std::optional(now + std::chrono::seconds(left->second)))
-                ? 1
-                : 0;
-    }
 }
 
 std::string episode_list::generation() const {

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The episodes that one diskhbd remembers: those of its finder, and those that diskhb-standby tells
-// (doc/design/episodes.md). A pure state machine; not thread-safe.
+// The episodes that one diskhbd remembers: those of its finder, and those that diskhb-attributes
+// tells (doc/design/episodes.md). A pure state machine; not thread-safe.
 #pragma once
 
-#include <map>
 #include <span>
 
 #include "plugin/paths/episode/sign.hpp"
@@ -15,8 +14,6 @@ struct clock_reading {
     std::int64_t unix_ms = 0;
 };
 
-using standby_ends = std::map<std::uint32_t, std::uint16_t>;  // see blame::returns_in_s
-
 class episode_list {
   public:
     static constexpr std::size_t episodes_most = 256;
@@ -25,15 +22,14 @@ class episode_list {
     static constexpr std::size_t text_bytes_most = 200;
     static constexpr std::size_t others_most = 64;
     static constexpr episode_time continues_within{300'000};
-    // diskhb-standby repeats those in force every 2 s, and ends without a last word.
+    // diskhb-attributes repeats those in force every 2 s, and ends without a last word.
     static constexpr episode_time untold_most{15'000};
 
     // `incarnation` begins each id, and must be new for each process.
     explicit episode_list(std::string incarnation) : incarnation_(std::move(incarnation)) {}
 
     // Takes a step of the finder.
-    void step(std::span<const sighting> all, const standby_ends& returns_in_s,
-              const clock_reading& now);
+    void step(std::span<const sighting> all, const clock_reading& now);
     // Takes a request with the verb `services`, which is not trusted.
     void take_request(const control::json& request, const clock_reading& now);
 
@@ -51,7 +47,6 @@ class episode_list {
     entry& entry_for(const sighting& seen);
     void take(const sighting& seen);
     void take_told(control::episode told, episode_time now);
-    void follow_told(entry& told, const standby_ends& returns_in_s, episode_time now);
     entry& append(entry fresh);
 
     const std::string incarnation_;

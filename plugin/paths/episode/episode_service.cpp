@@ -22,10 +22,9 @@ clock_reading read_clocks() {
 episode_service::episode_service(boost::asio::io_context& loop)
     : loop_(loop), list_(fmt::format("{:016x}", random_incarnation())) {}
 
-void episode_service::step(std::span<const sighting> all, const standby_ends& returns_in_s,
-                           const clock_reading& now) {
+void episode_service::step(std::span<const sighting> all, const clock_reading& now) {
     const std::lock_guard lock(mutex_);
-    list_.step(all, returns_in_s, now);
+    list_.step(all, now);
     wake_on_change();
 }
 

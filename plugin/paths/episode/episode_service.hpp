@@ -20,8 +20,7 @@ class episode_service {
     // Replies are made on the loop's thread, so a step never waits for one.
     explicit episode_service(boost::asio::io_context& loop);
 
-    void step(std::span<const sighting> all, const standby_ends& returns_in_s,
-              const clock_reading& now);
+    void step(std::span<const sighting> all, const clock_reading& now);
     // Takes the episodes from a request with the verb `services`.
     void take_request(const std::string& line);
     // Call on the loop's thread. The reply waits while `after` is the generation.

@@ -175,13 +175,7 @@ void add_lost_links(const scene& seen, const std::vector<node_pair>& pairs, sign
 }
 
 void add_own_close(const scene& seen, const peer_choice& choice, sign& found) {
-    const path_rules& settings = seen.input.rules;
     found.reason = close_reasons[static_cast<std::size_t>(choice.cause.reason)];
-    if (found.reason == episode_reason::deadline) {
-        found.limit = settings.stop_deadline;
-    } else if (found.reason == episode_reason::time_limit) {
-        found.limit = settings.on_ring_most.value_or(0s);
-    }
     // A lossy network is sound for moments.
     if (choice.opens_in && *choice.opens_in + sign_filter::steady <= closing_policy::sound_after) {
         found.ends_at = seen.now + in_ms(*choice.opens_in);

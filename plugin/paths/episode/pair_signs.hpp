@@ -8,7 +8,7 @@ namespace diskhb::ringd {
 
 // By closing_reason. A close that only the other end knows of has `none` here.
 inline constexpr std::array close_reasons{
-    episode_reason::by_other, episode_reason::time_limit,  episode_reason::deadline,
+    episode_reason::by_other, episode_reason::by_other,    episode_reason::by_other,
     episode_reason::unserved, episode_reason::no_evidence, episode_reason::uncarried_subnet,
     episode_reason::by_other};
 

@@ -18,11 +18,11 @@ void choose_tapped(const nodelist_facts& facts, path_config& paths) {
         if (!facts.conf.links[link].configured || facts.ring_links.contains(link)) {
             continue;
         }
-        if (const auto why = why_not_copied(facts.conf, link); !why.empty()) {
+        if (const auto why = why_not_copied(facts.conf, link); why.empty()) {
+            paths.tapped |= static_cast<link_set>(1U << link);
+        } else if (paths.must_avoid_faulty_network) {
             paths.problems.push_back(
                 fmt::format("no packet of link {} is duplicated: {}", link, why));
-        } else {
-            paths.tapped |= static_cast<link_set>(1U << link);
         }
     }
 }
@@ -41,11 +41,7 @@ void find_arbiter(const corosync::corosync_conf& conf, path_config& paths) {
     if (conf.has_our_device()) {
         rules.arbiter = quorum_arbiter::disk;
     } else if (model) {
-        const bool is_plain =
-            model == "net" && conf.find("quorum.device.heuristics.mode").value_or("off") == "off";
-        rules.arbiter = is_plain ? quorum_arbiter::qdevice : quorum_arbiter::qdevice_by_heuristics;
-        rules.tie_winner =
-            chosen_node(conf.find("quorum.device.net.tie_breaker").value_or("lowest"), rules);
+        rules.arbiter = quorum_arbiter::qdevice;
         paths.qnetd_host = conf.find("quorum.device.net.host").value_or("");
         paths.qnetd = net::parse_ip_address(paths.qnetd_host);
         if (const auto port = conf.find("quorum.device.net.port")) {
@@ -57,17 +53,16 @@ void find_arbiter(const corosync::corosync_conf& conf, path_config& paths) {
     }
 }
 
-void read_service_keys(daemon::toml_section& section, path_rules& rules) {
-    if (const auto chosen = section.choice("services", {"auto", "move", "stay", "close"})) {
-        rules.services = std::array{service_rule::by_host, service_rule::move, service_rule::stay,
-                                    service_rule::close}
-                             .at(*chosen);
-    }
-    if (const auto seconds = section.integer("cut_off_after_s", 1, 3600)) {
-        rules.cut_off_after = std::chrono::seconds(*seconds);
-    }
-    rules.stop_deadline = std::chrono::seconds(
-        section.integer("stop_deadline_s", rules.stop_deadline.count(), 1, 86400));
+// Files of version 0.6.0 may have keys and values of its standby. They must stop no daemon.
+service_rule read_service_rule(daemon::toml_section& section) {
+    using enum service_rule;
+    const auto chosen = section.choice("services", {"close", "move", "stay", "auto"});
+    const service_rule written = chosen ? std::array{close, move, stay, close}.at(*chosen) : unset;
+    (void)section.integer("cut_off_after_s", 1, 3600);
+    (void)section.integer("stop_deadline_s", 1, 86400);
+    // Whoever has limited the time on the ring wants a failover.
+    const bool has_limit = section.integer("max_on_ring_s", 10, 86400).has_value();
+    return has_limit && written != move ? close : written;
 }
 
 }  // namespace
@@ -102,22 +97,14 @@ path_config read_paths(daemon::toml_section section, const nodelist_facts& facts
     paths.knet = {0, conf.totem.encrypted(), conf.totem.crypto_cipher != "none",
                   conf.totem.hash_bytes(), 0};
 
-    paths.avoids_faulty_network = section.boolean("avoid_faulty_network", false);
-    if (const auto seconds = section.integer("max_on_ring_s", 10, 86400)) {
-        paths.rules.on_ring_most = std::chrono::seconds(*seconds);
-    }
-    read_service_keys(section, paths.rules);
+    paths.avoids_faulty_network = section.boolean("avoid_faulty_network", true);
+    paths.must_avoid_faulty_network =
+        paths.avoids_faulty_network && section.has("avoid_faulty_network");
+    paths.rules.services = read_service_rule(section);
     section.refuse_unknown_keys();
     find_arbiter(conf, paths);
     if (paths.avoids_faulty_network) {
         choose_tapped(facts, paths);
-    }
-    // No error, so that nodes can be added and removed in any order.
-    if (paths.rules.on_ring_most && conf.nodes.size() < 3 &&
-        paths.rules.arbiter == quorum_arbiter::none && paths.rules.tie_winner == 0) {
-        paths.problems.emplace_back(
-            "max_on_ring_s has no effect: one of two nodes can leave only with a quorum disk or a "
-            "QDevice");
     }
     if (conf.nodes.size() > path_view::entries_max + 1) {
         paths.problems.push_back(
@@ -135,10 +122,13 @@ path_config read_host_paths(daemon::toml_section section, const nodelist_facts& 
         }
     }
     path_config paths = read_paths(section, facts);
-    if (paths.rules.services == service_rule::close) {
+    if (section.text("services") == "close") {
         section.fail("services", "\"close\" needs Corosync; write \"auto\" or \"stay\"");
     }
-    paths.host_services = section.has("services") ? paths.rules.services : service_rule::by_host;
+    paths.avoids_faulty_network = false;
+    paths.tapped = 0;
+    paths.host_services =
+        paths.rules.services == service_rule::stay ? service_rule::stay : service_rule::unset;
     paths.rules.services = service_rule::stay;  // no manager could be asked to move them
     return paths;
 }
@@ -148,22 +138,14 @@ std::string describe(const path_config& paths) {
     if (paths.host_services.value_or(service_rule::stay) != service_rule::stay) {
         text += "paths: the ring joins the hosts only if none could go on without it\n";
     }
-    if (paths.avoids_faulty_network) {
+    if (paths.tapped != 0 || paths.must_avoid_faulty_network) {
         text +=
             "paths: Corosync's packets are duplicated to the ring while the network loses them\n";
     }
-    if (paths.rules.on_ring_most) {
-        text += fmt::format("paths: this node leaves the ring after {} s without a network\n",
-                            paths.rules.on_ring_most->count());
-    }
-    if (paths.rules.services == service_rule::close) {
-        text += "paths: the ring closes in a split, unless it is shown to harm no client\n";
-    }
-    if (paths.rules.moves_services()) {
+    if (paths.rules.may_close()) {
         text += fmt::format(
-            "paths: cut off for {} ms, this node gives up its services within {} s{}\n",
-            paths.rules.cut_off_wait().count(), paths.rules.stop_deadline.count(),
-            paths.rules.services == service_rule::move ? "" : ", unless clients still reach it");
+            "paths: the ring closes in a split, unless it is shown to harm no client{}\n",
+            paths.rules.services == service_rule::move ? " without a relay" : "");
     }
     for (const std::string& problem : paths.problems) {
         text += fmt::format("paths: {}\n", problem);

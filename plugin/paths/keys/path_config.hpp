@@ -21,6 +21,8 @@ struct path_config {
     };
 
     bool avoids_faulty_network = false;
+    // The file asks for that. Otherwise it is no problem if the host does not allow it.
+    bool must_avoid_faulty_network = false;
     link_set tapped = 0;    // the network links whose lost packets are copied
     net::knet_traits knet;  // only how it encrypts
     path_rules rules;
@@ -30,7 +32,7 @@ struct path_config {
     std::map<std::uint32_t, std::string> names;  // of all nodes
     std::array<link, corosync::link_count_max> links;
     std::vector<std::string> problems;  // why a key has no effect, with the remedy
-    // The key `services`, only for hosts without Corosync.
+    // Only for hosts without Corosync: `stay`, or else `unset`, which their files call "auto".
     std::optional<service_rule> host_services;
 
     bool has_host_list() const noexcept { return host_services.has_value(); }
@@ -43,7 +45,7 @@ path_config read_paths(daemon::toml_section section, const nodelist_facts& facts
 // The same beside [cluster].
 path_config read_host_paths(daemon::toml_section section, const nodelist_facts& facts);
 
-// Human-readable lines; empty if no key is set.
+// Human-readable lines.
 std::string describe(const path_config& paths);
 
 }  // namespace diskhb::ringd

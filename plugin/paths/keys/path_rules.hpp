@@ -6,47 +6,41 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
-#include <optional>
 
 #include "plugin/notes/path_view.hpp"
 
 namespace diskhb::ringd {
 
-// The key `services`: what becomes of those on a node that is cut off. `by_host` and `move` put it
-// into standby; `close` closes the ring, and leaves the rest to the cluster.
-enum class service_rule { unset, by_host, move, stay, close };
+// The key `services`: whether the ring closes to a node that its clients may have lost. With `move`
+// it does so although a relay serves them.
+enum class service_rule { unset, move, stay, close };
 
 constexpr const char* name_of(service_rule rule) noexcept {
-    return std::array{"", "auto", "move", "stay", "close"}[static_cast<std::size_t>(rule)];
+    return std::array{"", "move", "stay", "close"}[static_cast<std::size_t>(rule)];
 }
 
+// A missing key means what the set-up writes. Without a manager, nothing would move a service.
+constexpr service_rule rule_in_force(service_rule written, bool has_manager) noexcept {
+    return written == service_rule::unset && has_manager ? service_rule::close : written;
+}
+
+// Whether this host is one of Proxmox VE, where only HA guests fail over.
+enum class proxmox_state { none, with_ha_guests, idle };
+
 // Who decides between sides that are not quorate by the votes of their nodes.
-enum class quorum_arbiter { none, disk, qdevice, qdevice_by_heuristics };
+enum class quorum_arbiter { none, disk, qdevice };
 
 struct path_rules {
     std::uint32_t node_id = 0;
     std::chrono::milliseconds token{0};
     std::map<std::uint32_t, unsigned> votes;  // of all nodes
-    std::optional<std::chrono::seconds> on_ring_most;
     std::chrono::milliseconds consensus{0};
     service_rule services = service_rule::unset;
-    std::optional<std::chrono::seconds> cut_off_after{};
-    std::chrono::seconds stop_deadline{10};
     quorum_arbiter arbiter = quorum_arbiter::none;
-    std::uint32_t tie_winner = 0;  // whose half a QDevice or auto_tie_breaker prefers
+    std::uint32_t tie_winner = 0;  // whose half auto_tie_breaker prefers
 
-    bool moves_services() const noexcept {
-        return services == service_rule::by_host || services == service_rule::move;
-    }
-    bool may_leave() const noexcept {
-        return on_ring_most || moves_services() || services == service_rule::close;
-    }
-    // Location rules of a cluster without the key `services` count on a short wait.
-    std::chrono::milliseconds cut_off_wait() const noexcept {
-        if (cut_off_after) {
-            return *cut_off_after;
-        }
-        return services == service_rule::unset ? std::chrono::seconds(2) : token + consensus;
+    bool may_close() const noexcept {
+        return services == service_rule::close || services == service_rule::move;
     }
 
     unsigned votes_of(const std::vector<std::uint32_t>& side) const {

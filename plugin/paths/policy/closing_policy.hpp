@@ -6,7 +6,7 @@
 
 #include <chrono>
 
-#include "plugin/paths/policy/quorum_forecast.hpp"
+#include "plugin/paths/policy/reasons.hpp"
 #include "plugin/paths/policy/split_evidence.hpp"
 
 namespace diskhb::ringd {
@@ -62,11 +62,9 @@ class port_wait {
     DISKHB_RECORDED_CLASS(port_wait, shared_for_, left_, lost_, alone_)
 };
 
-// Is written to a file, so do not change the numbers.
+// Is written to a file, so do not change the numbers. Version 0.6.0 also writes 1 and 2.
 enum class closing_reason : std::uint8_t {
     none = 0,
-    time_limit = 1,  // max_on_ring_s
-    deadline = 2,    // of the standby
     unserved = 3,
     no_evidence = 4,
     uncarried_subnet = 5,
@@ -80,27 +78,25 @@ struct closing_cause {
 };
 
 struct closing_input {
-    quorum_facts quorum;
     split_evidence evidence{};
     std::set<std::uint32_t> reached{};    // over a network that would serve a client
     std::set<std::uint32_t> apart{};      // run, and are in another partition
     std::set<std::uint32_t> closed_by{};  // those of them that have closed their ring to this node
-    rules::manager_state manager = rules::manager_state::none;
+    proxmox_state proxmox = proxmox_state::none;
     bool has_corosync = false;
-    bool has_network = false;  // knet has one to any node
+    bool is_quorate = false;
     bool hears_others = false;
     bool is_drill = false;
-    bool lacks_subnet = false;  // a split would close the ring, since `peers` does not replace one
 };
 
-// Whether anything would start the services of a lost node elsewhere.
-bool has_manager(rules::manager_state manager) noexcept;
-// Whether the ring may carry a split only with evidence. Otherwise a standby moves the services, or
-// they stay.
-bool needs_evidence(const path_rules& settings, rules::manager_state manager,
-                    const blame& blamed) noexcept;
+// Whether the ring may carry a split only with evidence.
+inline bool needs_evidence(const path_rules& settings, proxmox_state proxmox) noexcept {
+    return settings.may_close() && proxmox != proxmox_state::idle;
+}
 // Whether it may carry a split only together with all traffic between the nodes.
-bool needs_all_subnets(const path_rules& settings, rules::manager_state manager) noexcept;
+inline bool needs_all_subnets(const path_rules& settings, proxmox_state proxmox) noexcept {
+    return settings.may_close() && proxmox == proxmox_state::none;
+}
 
 class closing_policy {
   public:
@@ -110,8 +106,6 @@ class closing_policy {
     // The times without evidence add up. The sum shrinks by this part of the time between them.
     static constexpr int forgiven_part = 10;
     static constexpr std::chrono::seconds sound_after{30};
-    // A membership forms within so many tokens.
-    static constexpr int forming_tokens = 3;
     // A diskhbd that has just started has asked Corosync after this time.
     static constexpr std::chrono::milliseconds first_answer{1500};
     // By then, the witnesses of a node that has just started have had their time.
@@ -119,11 +113,9 @@ class closing_policy {
 
     // What must outlast a restart of diskhbd.
     struct memory {
-        std::optional<time> alone_since{};
         bool had_network = false;
         closing_cause cause{};
         std::set<std::uint32_t> closed{};
-        bool is_lasting = false;
     };
 
     void resume(const memory& former, time now);
@@ -132,11 +124,6 @@ class closing_policy {
 
     rules::ring_gate gate() const noexcept;
     rules::ring_gate gate_to(std::uint32_t node_id) const noexcept;
-    // Whether it stays closed until the network has been sound, and passes nothing. Otherwise it
-    // keeps only Corosync out, and only while the others do not need this node.
-    bool is_lasting() const noexcept { return is_lasting_; }
-    // Whether it would, or has, if a standby of this node did not empty it in time.
-    bool closes_at_deadline() const noexcept { return closes_at_deadline_; }
     closing_cause cause() const noexcept { return cause_; }
     // Until the ring to that node opens, if the network stays sound; unset while it is not.
     std::optional<time> opens_in(std::uint32_t node_id) const;
@@ -151,41 +138,25 @@ class closing_policy {
         bool needs_evidence;
     };
 
-    void follow_others(const moment& at);
     repair_reason follow_repairs(const moment& at);
     repair_reason judge_repair(const moment& at) const;
     arrival_reason follow_arrival(const moment& at, bool is_corosync_new);
     arrival_reason judge_wait(const moment& at) const;
     evidence_reason follow_evidence(const moment& at);
     evidence_reason follow_harm(const moment& at, closing_cause cause, time passed);
-    limit_reason follow_limits(const moment& at);
-    closing_reason overdue_by(const moment& at) const;
-    void leave(const moment& at, closing_reason reason);
-    void close(const std::set<std::uint32_t>& nodes, closing_cause cause, bool is_lasting);
-    void open() noexcept;
+    void close(const std::set<std::uint32_t>& nodes, closing_cause cause);
 
     std::map<std::uint32_t, time> closed_;  // with the time for which its network has been sound
-    bool is_lasting_ = false;
     closing_cause cause_;
     std::set<std::uint32_t> suspended_;
     time unproven_for_{0};
     port_wait ports_;
 
     bool is_arriving_ = true;
-    bool has_arrived_ = false;  // since this Corosync started
     time had_corosync_at_{0};
     time waited_{0};  // for the views of the others, while arriving
-
-    std::optional<time> alone_since_;
-    time others_would_win_at_{0};
-    time others_inquorate_at_{0};
-    time busy_for_{0};  // cut off, and not known to be empty
-    bool is_unfenced_ = false;
-    bool closes_at_deadline_ = false;
-    DISKHB_RECORDED_CLASS(closing_policy, closed_, is_lasting_, cause_, suspended_, unproven_for_,
-                          ports_, is_arriving_, has_arrived_, had_corosync_at_, waited_,
-                          alone_since_, others_would_win_at_, others_inquorate_at_, busy_for_,
-                          is_unfenced_, closes_at_deadline_)
+    DISKHB_RECORDED_CLASS(closing_policy, closed_, cause_, suspended_, unproven_for_, ports_,
+                          is_arriving_, had_corosync_at_, waited_)
 };
 
 }  // namespace diskhb::ringd

@@ -45,11 +45,11 @@ const network_side& cluster_map::own_side() const noexcept {
     });
 }
 
-std::size_t cluster_map::count(const network_side& side, bool path_view::*flag) const noexcept {
-    return static_cast<std::size_t>(std::ranges::count_if(side, [&](std::uint32_t node_id) {
+bool cluster_map::has_device_vote(const network_side& side) const noexcept {
+    return std::ranges::any_of(side, [&](std::uint32_t node_id) {
         const auto found = views_.find(node_id);
-        return found != views_.end() && found->second != nullptr && found->second->*flag;
-    }));
+        return found != views_.end() && found->second != nullptr && found->second->has_device_vote;
+    });
 }
 
 // Two nodes that accept each other here choose the same sides, so the result is transitive although
@@ -92,7 +92,7 @@ bool cluster_map::has_ring(std::uint32_t one, std::uint32_t other) const noexcep
         return (there != nullptr && there->ring == offer) ||
                (back != nullptr && back->ring == offer);
     };
-    // A node of an older version tells nothing, and uses the ring toward all.
+    // A view is missing for a moment after a start, or after a stall of a sealed volume.
     const auto is_mute = [this](std::uint32_t node_id) {
         const auto found = views_.find(node_id);
         return found != views_.end() && found->second == nullptr;

@@ -27,11 +27,7 @@ class cluster_map {
     // The sides of the nodes in `views`: the largest first, then by their lowest id.
     const std::vector<network_side>& sides() const noexcept { return sides_; }
     const network_side& own_side() const noexcept;
-    // The nodes of the side whose views have the flag.
-    std::size_t count(const network_side& side, bool path_view::*flag) const noexcept;
-    bool has_device_vote(const network_side& side) const noexcept {
-        return count(side, &path_view::has_device_vote) != 0;
-    }
+    bool has_device_vote(const network_side& side) const noexcept;
 
     // The nodes that the ring must not join to our side, each with a pair that it cannot connect.
     // Reads the views anew, which may differ from before in their offers of the ring.

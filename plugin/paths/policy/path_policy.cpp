@@ -35,6 +35,31 @@ unsigned answering_links(const peer_sight& peer) noexcept {
     return peer.answering & (peer.up | ~peer.lossy);
 }
 
+// With the vote of the device, if one of its nodes has that now.
+bool is_quorate(const network_side& side, const path_rules& settings, const cluster_map& map,
+                const vote_count& count) {
+    unsigned votes = settings.votes_of(side);
+    if (map.has_device_vote(side)) {
+        votes += count.of_device;
+    } else if (2 * votes == settings.all_votes() &&
+               std::ranges::binary_search(side, settings.tie_winner)) {
+        ++votes;  // auto_tie_breaker
+    }
+    return count.needed != 0 && votes >= count.needed;
+}
+
+// With "move", the owner knows of clients that the relay cannot carry.
+rules::client_reach own_reach(const path_rules& settings, const path_input& input) noexcept {
+    const rules::own_network& own = input.network;
+    if (input.proxmox == proxmox_state::with_ha_guests) {
+        return own.of_guests;
+    }
+    if (own.is_relayed && settings.services == service_rule::move) {
+        return std::min(own.of_services, rules::client_reach::unknown);
+    }
+    return own.of_services;
+}
+
 duplicate_reason judge_duplicates(const peer_sight& peer, bool have_receipts,
                                   stand_back stands_back) noexcept {
     if (stands_back != stand_back::no) {
@@ -62,12 +87,11 @@ void path_policy::resume(const closing_policy::memory& former, const blame& blam
     blame_.resume(blamed);
     had_network_ = former.had_network;
     decision_.blamed.is_cut_off = blamed.is_cut_off;
-    decision_.blamed.gives_up = blamed.gives_up;
 }
 
 const path_decision& path_policy::step(const path_rules& rules, const path_input& input, time now) {
     const moment at{rules, input, now, now - last_step_.value_or(now),
-                    needs_evidence(rules, input.manager, decision_.blamed)};
+                    needs_evidence(rules, input.proxmox)};
     last_step_ = now;
     decision_.needs_evidence = at.needs_evidence;
     const auto is_removed = [&](const auto& each) {
@@ -105,6 +129,8 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
     had_network_ = had_network_ || std::ranges::any_of(view.entries, &path_entry::is_reached);
     view.is_newcomer = !had_network_;
     follow_blame(at, view);
+    decision_.takeover = judge_takeover(at);
+    view.takes_over = decision_.takeover == takeover_reason::better_half;
     decision_.view = input.has_corosync ? std::optional(std::move(view)) : std::nullopt;
     return decision_;
 }
@@ -179,7 +205,7 @@ void path_policy::follow_loss(const moment& at, const peer_sight& peer, peer_sta
 bool path_policy::is_reached(const moment& at, const peer_sight& peer) {
     peer_state& state = states_.at(peer.node_id);
     const unsigned working = peer.up | answering_links(peer);
-    // A service moves only for a loss that could have made Corosync alone give the node up.
+    // A node is marked only for a loss that could have made Corosync alone give the node up.
     const unsigned lossy = decision_.peers[peer.node_id].avoided & peer.lossy;
     if ((working & ~lossy) != 0 || peer.unanswered_for > at.rules.token) {
         state.lossy_for = {};
@@ -252,10 +278,7 @@ void path_policy::weigh_partitions(const moment& at, const path_view& view, clos
             }
         }
     }
-    const bool counts_subnets = needs_all_subnets(at.rules, at.input.manager);
-    input.lacks_subnet = counts_subnets && std::ranges::any_of(joined, [](const auto& each) {
-                             return split_report_of(each.second).has_uncarried_subnet;
-                         });
+    const bool counts_subnets = needs_all_subnets(at.rules, at.input.proxmox);
     if (!input.apart.empty()) {
         input.evidence =
             weigh_split(at.rules, joined, at.input.votes, decision_.blamed, counts_subnets);
@@ -267,16 +290,14 @@ void path_policy::follow_closing(const moment& at, const cluster_map& map, path_
     const rules::own_network& own = at.input.network;
     view.report = own.report;
     if (view.report) {
-        const bool has_guests = at.input.manager == rules::manager_state::proxmox;
-        view.report->split = {has_guests ? own.of_guests : own.of_services, closing_.gate(),
+        view.report->split = {own_reach(at.rules, at.input), closing_.gate(),
                               own.has_uncarried_subnet};
     }
-    closing_input input{.quorum = {map, decision_.blamed, at.input.votes, own.has_lost_qnetd},
-                        .manager = at.input.manager,
+    closing_input input{.proxmox = at.input.proxmox,
                         .has_corosync = at.input.has_corosync,
+                        .is_quorate = at.input.votes.is_quorate,
                         .is_drill = at.input.is_drill};
     for (const peer_sight& peer : at.input.peers) {
-        input.has_network |= states_.at(peer.node_id).has_network;
         input.hears_others |= states_.at(peer.node_id).is_present;
         if (view.find(peer.node_id)->is_reached) {
             input.reached.insert(peer.node_id);
@@ -286,29 +307,20 @@ void path_policy::follow_closing(const moment& at, const cluster_map& map, path_
     decision_.split = input.evidence.verdict;
     decision_.reasons = closing_.step(at.rules, input, at.now, at.passed);
     if (view.report && view.report->split) {
-        // The others must not take over a close that ends when they need this node.
-        const bool is_soft = closing_.gate() == ring_gate::closed && !closing_.is_lasting();
-        view.report->split->gate = is_soft ? ring_gate::open : closing_.gate();
-        view.report->split->closes_at_deadline = closing_.closes_at_deadline();
+        view.report->split->gate = closing_.gate();
     }
     is_ring_needed_ = std::ranges::none_of(map.sides(), [&](const network_side& side) {
-        return is_quorate(side, at.rules, input.quorum);
+        return is_quorate(side, at.rules, map, at.input.votes);
     });
 }
 
 void path_policy::follow_blame(const moment& at, path_view& view) {
-    // Corosync takes its own time to lose a node that leaves, or does not have it yet.
-    const bool would_leave =
-        at.input.manager == rules::manager_state::proxmox || closing_.gate() == ring_gate::arriving;
-    const time wait =
-        would_leave && at.rules.moves_services() ? at.rules.token : at.rules.cut_off_wait();
+    const time wait = at.rules.services == service_rule::unset
+                          ? time{quick_mark}
+                          : at.rules.token + at.rules.consensus;
     blame_input input{.views = {{at.rules.node_id, &view}},
                       .wait = steps_in(wait),
-                      .is_affected = at.input.network.is_affected(at.rules.services),
-                      .is_drill = at.input.is_drill,
-                      // Proxmox VE may start a guest here at any time.
-                      .is_relayed = at.input.network.is_relayed &&
-                                    at.input.manager != rules::manager_state::proxmox};
+                      .is_drill = at.input.is_drill};
     for (const peer_sight& peer : at.input.peers) {
         // A view from before a fault would look better than ours.
         if (!at.input.has_corosync || !peer.view || peer.silent_for >= stumble) {
@@ -324,56 +336,23 @@ void path_policy::follow_blame(const moment& at, path_view& view) {
             (peer.up & peer.answering) != 0 ? states_.at(peer.node_id).lossy_for : time{0};
         input.lost_for[peer.node_id] = steps_in(std::max(silent, lossy));
     }
-    view.gives_up = decision_.blamed.gives_up;
     view.has_lost_other_network = at.input.network.has_lost_other_network;
     decision_.blamed = blame_.step(at.rules, input);
-    view.gives_up = decision_.blamed.gives_up;
-    if (const auto& ends = decision_.blamed.returns_in_s;
-        view.report && ends.contains(at.rules.node_id)) {
-        view.report->returns_in_s = ends.at(at.rules.node_id);
-    }
-    follow_takeover(at, input.views, view);
 }
 
-void path_policy::follow_takeover(const moment& at, const view_map& fresh, path_view& view) {
-    bool does_another_give_up = false;
-    bool do_all_close = true;
-    for (const auto& [node_id, theirs] : fresh) {
-        if (node_id != at.rules.node_id && theirs->gives_up) {
-            does_another_give_up = true;
-            do_all_close &= split_report_of(theirs).closes_at_deadline;
-        }
-    }
-    decision_.do_others_close = does_another_give_up && do_all_close;
-    decision_.takeover = judge_takeover(at, does_another_give_up);
-    view.takes_over = takes_over(decision_.takeover);
-}
-
-takeover_reason path_policy::judge_takeover(const moment& at, bool does_another_give_up) const {
+takeover_reason path_policy::judge_takeover(const moment& at) const {
     // During a ballot, quorum may be missing for a moment.
     if (!at.input.votes.is_quorate && at.input.votes.of_device == 0) {
         return takeover_reason::no_quorum;
     }
-    const bool closes = at.needs_evidence || closing_.is_lasting() ||
-                        evidence_.verdict == split_verdict::uncarried_subnet;
-    if (closes && evidence_.rank != tie_rank::no_tie) {
-        if (evidence_.rank != tie_rank::better) {
-            return takeover_reason::not_better;
-        }
-        return closing_.gate() == ring_gate::arriving ? takeover_reason::arriving
-                                                      : takeover_reason::better_half;
+    if (!at.needs_evidence && closing_.gate() != ring_gate::closed) {
+        return takeover_reason::never_closes;
     }
-    if (!decision_.blamed.is_better) {
+    if (evidence_.rank != tie_rank::better) {
         return takeover_reason::not_better;
     }
-    if (at.rules.on_ring_most) {
-        return takeover_reason::other_has_time_limit;
-    }
-    if (!has_manager(at.input.manager)) {
-        return takeover_reason::no_manager;
-    }
-    return does_another_give_up ? takeover_reason::other_gives_up
-                                : takeover_reason::nobody_gives_up;
+    return closing_.gate() == ring_gate::arriving ? takeover_reason::arriving
+                                                  : takeover_reason::better_half;
 }
 
 ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer) {
@@ -410,7 +389,7 @@ void path_policy::choose_gate(const moment& at, const peer_sight& peer) {
     if (own < ring_gate::suspended) {
         // knet could join the cluster before this daemon notices that Corosync has started.
         const bool waits = own == ring_gate::arriving || !at.input.has_corosync;
-        own = waits && at.rules.may_leave() ? ring_gate::arriving : ring_gate::open;
+        own = waits && at.rules.may_close() ? ring_gate::arriving : ring_gate::open;
     }
     const ring_gate theirs = state.is_present ? gate_of(peer, at.rules.node_id) : ring_gate::open;
     choice.gate = std::max(own, theirs);
@@ -421,8 +400,7 @@ void path_policy::choose_gate(const moment& at, const peer_sight& peer) {
                                        peer.node_id};
     choice.opens_in = closing_.opens_in(peer.node_id);
     const bool keeps_out = own == ring_gate::arriving && at.needs_evidence && at.input.has_corosync;
-    choice.is_shut = keeps_out || theirs != ring_gate::open || own == ring_gate::suspended ||
-                     (own == ring_gate::closed && closing_.is_lasting());
+    choice.is_shut = keeps_out || theirs != ring_gate::open || own >= ring_gate::suspended;
     choice.reasons.mute = judge_mute(at, peer, choice.is_shut);
     choice.muted = choice.reasons.mute == mute_reason::yields ? state.proven_loss : link_set{0};
 }
@@ -454,8 +432,7 @@ void path_policy::choose_ring(const moment& at, const peer_sight& peer, const no
     const bool is_needed = at.needs_ring(state);
     // A diskhbd that has just started has no view for a moment.
     const bool has_news = state.is_present && (peer.view || do_views_agree);
-    const ring_gate gate = closing_.gate_to(peer.node_id);
-    if (gate > ring_gate::arriving && (is_needed || choice.is_shut)) {
+    if (closing_.gate_to(peer.node_id) >= ring_gate::suspended) {
         state.own = stand_back::time_limit;
     } else if (is_needed && state.is_distrusted) {
         state.own = stand_back::unsteady;

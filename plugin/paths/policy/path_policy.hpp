@@ -44,7 +44,7 @@ struct path_input {
     std::vector<peer_sight> peers;
     rules::own_network network{};
     bool is_drill = false;
-    rules::manager_state manager = rules::manager_state::none;
+    proxmox_state proxmox = proxmox_state::none;
 };
 
 struct peer_choice {
@@ -74,8 +74,6 @@ struct path_decision {
     std::map<std::uint32_t, peer_choice> peers;
     blame blamed{};
     bool needs_evidence = false;
-    // The nodes that are cut off would lose quorum, and so close their rings at the deadline.
-    bool do_others_close = false;
     split_verdict split = split_verdict::whole;  // among the nodes that the ring would join
     gate_reasons reasons{};
     takeover_reason takeover = takeover_reason::not_better;
@@ -105,6 +103,8 @@ class path_policy {
     static constexpr std::chrono::minutes forget_after{30};
     // A link that flaps is not muted while it works this often, since Corosync lives with that.
     static constexpr std::chrono::milliseconds flap_most{2500};
+    // Location rules of a cluster without the key `services` count on a quick mark.
+    static constexpr std::chrono::seconds quick_mark{2};
     // A node that has rebooted gets its network within this time after its Corosync has started.
     static constexpr std::chrono::seconds arrival{3};
 
@@ -176,8 +176,7 @@ class path_policy {
     void choose_gate(const moment& at, const peer_sight& peer);
     mute_reason judge_mute(const moment& at, const peer_sight& peer, bool is_shut) const;
     void follow_blame(const moment& at, path_view& view);
-    void follow_takeover(const moment& at, const view_map& fresh, path_view& view);
-    takeover_reason judge_takeover(const moment& at, bool does_another_give_up) const;
+    takeover_reason judge_takeover(const moment& at) const;
     ring_offer offer_to(const moment& at, const peer_sight& peer);
     offer_reason judge_offer(const moment& at, const peer_sight& peer) const;
     void choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,

@@ -8,38 +8,18 @@
 namespace diskhb::ringd {
 
 // clang-format off
-// Whether this node gives up its services.
-BOOST_DEFINE_ENUM_CLASS(service_reason,
-    no_standby, no_better_side, still_waiting, better_side_gives_up, clients_not_affected,
-    clients_are_relayed,
-    // It does.
-    cut_off, network_not_steady)
-constexpr bool gives_up(service_reason reason) noexcept { return reason >= service_reason::cut_off; }
-
-// Whether it claims the services of a worse side, and a tie on the quorum disk.
-BOOST_DEFINE_ENUM_CLASS(takeover_reason,
-    no_quorum, not_better, arriving, no_manager, nobody_gives_up,
-    // It does.
-    better_half, other_has_time_limit, other_gives_up)
-constexpr bool takes_over(takeover_reason reason) noexcept {
-    return reason >= takeover_reason::better_half;
-}
+// Whether this node claims a tie on the quorum disk.
+BOOST_DEFINE_ENUM_CLASS(takeover_reason, no_quorum, never_closes, not_better, arriving, better_half)
 
 // Whether a closed ring stays closed.
 BOOST_DEFINE_ENUM_CLASS(repair_reason,
-    not_closed, network_is_sound, drill, services_stay, no_guests, others_need_node, network_is_back,
-    // It does.
-    network_not_sound, others_go_on)
-constexpr bool stays_closed(repair_reason reason) noexcept {
-    return reason >= repair_reason::network_not_sound;
-}
+    not_closed, network_is_sound, drill, services_stay, no_guests, network_not_sound)
 
 // Whether a node that is no member waits behind a closed ring.
 BOOST_DEFINE_ENUM_CLASS(arrival_reason,
-    has_network, quorate, drill, never_closes, has_arrived, awaited, clients_not_affected,
-    split_is_harmless, has_waited, must_stay_out,
+    has_network, quorate, drill, never_closes, has_arrived, no_guests, split_is_harmless,
     // It does.
-    corosync_is_new, hears_nobody, awaits_views, awaits_membership, awaits_evidence)
+    corosync_is_new, hears_nobody, awaits_views, awaits_evidence)
 constexpr bool is_waiting(arrival_reason reason) noexcept {
     return reason >= arrival_reason::corosync_is_new;
 }
@@ -48,11 +28,6 @@ constexpr bool is_waiting(arrival_reason reason) noexcept {
 BOOST_DEFINE_ENUM_CLASS(evidence_reason,
     no_split, not_needed, split_is_harmless, drill, arriving, awaits_port, halves_are_unranked,
     within_grace, suspends, closes, closed_by_other)
-
-// What max_on_ring_s and the deadline of a standby do to it.
-BOOST_DEFINE_ENUM_CLASS(limit_reason,
-    no_limit, drill, arriving, has_network, already_closed, within_limit, others_would_not_go_on,
-    others_are_forming, closes)
 
 // Whether a network that would serve a client reaches another node.
 BOOST_DEFINE_ENUM_CLASS(reach_reason,
@@ -78,7 +53,6 @@ struct gate_reasons {
     repair_reason repair = repair_reason::not_closed;
     arrival_reason arrival = arrival_reason::corosync_is_new;
     evidence_reason evidence = evidence_reason::no_split;
-    limit_reason limit = limit_reason::arriving;
 };
 
 struct peer_reasons {

@@ -15,7 +15,6 @@ int merit_of(port_state port) noexcept {
     return merits[static_cast<std::size_t>(port)];
 }
 
-// Version 0.4.0 must find the same, so this never changes.
 shortfall lack_by_summary(const side_evidence& side, const side_evidence& other) noexcept {
     if (side.has_lost_other_network != other.has_lost_other_network) {
         return side.has_lost_other_network ? shortfall::silent : shortfall::none;
@@ -75,7 +74,6 @@ void side_ranking::add(std::uint32_t node_id, const path_view& view, side_eviden
     side.has_device_vote |= view.has_device_vote;
     side.has_lost_other_network &= view.has_lost_other_network;
     side.is_newcomer &= view.is_newcomer;
-    side.gives_up &= view.gives_up;
     if (!view.report) {
         has_reports_ = false;
         return;
@@ -141,7 +139,7 @@ side_ranking::comparison side_ranking::by_networks(const side_evidence& left,
             return found;
         }
     }
-    // This sets only the mark, or serves `services = "move"`.
+    // This sets only the mark.
     if (is_cluster_with_clients_) {
         return {};
     }
@@ -188,16 +186,6 @@ shortfall side_ranking::shortfall_of(const side_evidence& worse,
         return found.left;
     }
     return lacks_device(worse, better) ? shortfall::quorum_device : shortfall::none;
-}
-
-std::optional<bool> side_ranking::has_clients_to_lose(const side_evidence& side) const {
-    if (!has_reports_) {
-        return std::nullopt;
-    }
-    return is_cluster_with_clients_ || std::ranges::any_of(sides_, [&](const auto& other) {
-               return lack_on(client_sign::certain, side, other) != shortfall::none ||
-                      lack_on(client_sign::possible, side, other) != shortfall::none;
-           });
 }
 
 }  // namespace diskhb::ringd

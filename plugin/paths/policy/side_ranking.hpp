@@ -26,8 +26,7 @@ struct side_evidence {
     bool has_device = false;  // the vote, and no sign that it is about to end
     bool hears_qnetd = false;
     bool is_newcomer = true;
-    bool gives_up = true;
-    // The summary, for a comparison with version 0.4.0.
+    // The summary, for a comparison with a node whose view has no report.
     port_state port = port_state::no_carrier;
     bool has_lost_other_network = true;
 };
@@ -45,9 +44,6 @@ class side_ranking {
     const side_evidence* below(const side_evidence& side) const;
 
     shortfall shortfall_of(const side_evidence& worse, const side_evidence& better) const;
-    // Whether clients use Corosync's networks, or another that works better on another side. Unset
-    // if a node tells only its summary.
-    std::optional<bool> has_clients_to_lose(const side_evidence& side) const;
 
   private:
     // What each of two sides lacks beside the other.

@@ -58,13 +58,12 @@ tie_rank rank_in_tie(const std::vector<partition>& all, const path_rules& settin
 }
 
 // `worst`: of all nodes.
-split_verdict verdict_on(const std::vector<partition>& all, const path_rules& settings,
-                         client_reach worst) {
+split_verdict verdict_on(const std::vector<partition>& all, client_reach worst) {
     // A fault that takes one carrier away would have taken those of the other NICs too.
     const bool is_told_by_carriers = std::ranges::count(all, true, &partition::has_carrier) <= 1;
     const client_reach needed =
         is_told_by_carriers ? client_reach::by_carrier : client_reach::served;
-    if (worst >= needed && settings.services != service_rule::move) {
+    if (worst >= needed) {
         return split_verdict::all_are_served;
     }
     if (std::ranges::none_of(all, [](const partition& each) {
@@ -112,7 +111,7 @@ split_evidence weigh_split(const path_rules& settings, const view_map& views,
     }
     const auto reach_of = [](const auto& each) { return split_report_of(each.second).reach; };
     const auto worst = std::ranges::min_element(views, {}, reach_of);
-    found.verdict = verdict_on(all, settings, reach_of(*worst));
+    found.verdict = verdict_on(all, reach_of(*worst));
     found.node_id = is_harmless(found.verdict) ? 0 : worst->first;
     return found;
 }

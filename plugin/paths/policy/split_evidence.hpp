@@ -40,7 +40,7 @@ struct split_evidence {
 // By node id: this node's view, and those of the running nodes; null if a node has none.
 using view_map = std::map<std::uint32_t, const path_view*>;
 
-// What a node of an older version does not tell counts as not known.
+// What a node does not tell counts as not known.
 rules::split_report split_report_of(const path_view* view) noexcept;
 
 // `counts_subnets`: one that is not carried is a harm.

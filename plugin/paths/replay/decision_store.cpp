@@ -19,7 +19,7 @@ namespace {
 namespace fs = std::filesystem;
 
 const char* word_for(decision_kind kind) {
-    return std::array{"close", "relay", "services"}.at(static_cast<std::size_t>(kind));
+    return std::array{"close", "relay"}.at(static_cast<std::size_t>(kind));
 }
 
 std::string ending_of(decision_kind kind) { return fmt::format("-{}.decisions", word_for(kind)); }

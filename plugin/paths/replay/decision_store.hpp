@@ -54,7 +54,7 @@ class save_pace {
 inline constexpr const char* decisions_folder = "/var/lib/diskhb/decisions";
 
 // Each has its own pace and its own files, so a storm of one displaces no other.
-enum class decision_kind { close, relay, services };
+enum class decision_kind { close, relay };
 
 class decision_store {
   public:

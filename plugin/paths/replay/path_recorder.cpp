@@ -34,22 +34,12 @@ void path_recorder::follow(std::uint32_t own_id, const path_decision& decision,
     }
     const bool closes = !std::ranges::includes(closed_, closed);
     closed_ = std::move(closed);
-    const bool had_given_up = std::exchange(gives_up_, decision.blamed.gives_up);
     // What holds in the first step was decided by an earlier diskhbd.
-    if (!std::exchange(has_stepped_, true)) {
-        return;
-    }
-    const auto save = [&](decision_kind kind, const char* what) {
-        store_.save(kind, now, [&](const std::string& title) {
+    if (std::exchange(has_stepped_, true) && closes) {
+        store_.save(decision_kind::close, now, [&](const std::string& title) {
             return tape_.file<path_policy, path_step>(
-                fmt::format("{}: node {} {}", title, own_id, what));
+                fmt::format("{}: node {} has a closed ring", title, own_id));
         });
-    };
-    if (closes) {
-        save(decision_kind::close, "has a closed ring");
-    }
-    if (gives_up_ && !had_given_up) {
-        save(decision_kind::services, "gives up its services");
     }
 }
 

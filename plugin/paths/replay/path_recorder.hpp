@@ -32,7 +32,6 @@ class path_recorder {
     reason_watch reasons_;
     bool has_stepped_ = false;
     std::set<std::uint32_t> closed_;
-    bool gives_up_ = false;
 };
 
 }  // namespace diskhb::ringd

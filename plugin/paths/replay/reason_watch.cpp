@@ -44,10 +44,10 @@ std::string networks_text(const std::optional<rules::network_report>& report) {
 std::string own_inputs(const path_rules& settings, const path_input& input) {
     const rules::own_network& own = input.network;
     return fmt::format(
-        "services={} manager={} corosync={} quorate={} networks={} clients={} relayed={}",
+        "services={} proxmox={} corosync={} quorate={} networks={} clients={} relayed={}",
         settings.services == service_rule::unset ? "unset" : name_of(settings.services),
-        word(input.manager), input.has_corosync, input.votes.is_quorate, networks_text(own.report),
-        word(input.manager == rules::manager_state::proxmox ? own.of_guests : own.of_services),
+        word(input.proxmox), input.has_corosync, input.votes.is_quorate, networks_text(own.report),
+        word(input.proxmox == proxmox_state::with_ha_guests ? own.of_guests : own.of_services),
         own.is_relayed);
 }
 
@@ -63,14 +63,14 @@ std::string peer_inputs(const peer_sight& peer) {
 
 std::string gate_words(const path_decision& decision) {
     const gate_reasons& why = decision.reasons;
-    return fmt::format("split={} evidence={} arrival={} limit={} repair={}", word(decision.split),
-                       word(why.evidence), word(why.arrival), word(why.limit), word(why.repair));
+    return fmt::format("split={} evidence={} arrival={} repair={}", word(decision.split),
+                       word(why.evidence), word(why.arrival), word(why.repair));
 }
 
-std::string service_words(const path_decision& decision) {
+std::string ranking_words(const path_decision& decision) {
     const blame& blamed = decision.blamed;
-    std::string text = fmt::format("{}={} takeover={}", blamed.gives_up ? "given_up" : "kept",
-                                   word(blamed.reason), word(decision.takeover));
+    std::string text =
+        fmt::format("cut_off={} takeover={}", blamed.is_cut_off, word(decision.takeover));
     if (blamed.node_id != 0) {
         text += fmt::format(" worse_node={} shortfall={}", blamed.node_id, word(blamed.cause));
     }
@@ -103,7 +103,7 @@ std::vector<std::string> reason_watch::take(const path_rules& rules, const path_
     }
     const auto own = [&] { return own_inputs(rules, input); };
     tell("closing", gate_words(decision), own);
-    tell("services", service_words(decision), own);
+    tell("ranking", ranking_words(decision), own);
     return lines;
 }
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The saved decisions and the log level, on clusters as installed.
 
-    test_decisions.py closing   giving up services and a close are saved and replay alike; a full disk is one message
+    test_decisions.py closing   a close is saved and replays alike; a full disk is one message
     test_decisions.py relay     so is the start of the relay
     test_decisions.py level     a reload changes the log level of the three daemons of a node at two sites
 
@@ -60,17 +60,12 @@ def closing(lab, report):
     for node in lab.nodes:
         node.run(["ip", "route", "add", "default", "via", GATEWAY])
     lab.set_up(say=lambda _: None)
-    set_services(lab, "move")
+    set_services(lab, "close")
     settle(lab)
     report.check(not any(os.path.exists(node.holder.path(FOLDER)) for node in lab.nodes), "a calm node has made the folder")
-    lab.cut(lonely.name)
-    check_replay(lab, report, lonely, "services", "given_up=cut_off")
-    lab.heal()
-    settle(lab)
 
     report.step(f"a close, while the disk of {full.name} is full")
     full.run(["sh", "-c", "mount -o remount,size=64k /var/lib/diskhb; cat /dev/zero >/var/lib/diskhb/filler"], check=False)
-    set_services(lab, "close")
     lab.cut(lonely.name)
     for node in (lonely, other):
         check_replay(lab, report, node, "close", "gate=closed")

@@ -124,7 +124,7 @@ void episode_world::find(unsigned node) {
                                      has_stopped, peer.is_ring_sound};
     }
     const auto found = own.finder.step(input, now());
-    own.list.step(found, {}, {now(), now().count()});
+    own.list.step(found, {now(), now().count()});
     for (const ringd::log_line& line : own.journal.step(found, {{1, "n1"}, {2, "n2"}, {3, "n3"}})) {
         journals[node].push_back(line.text);
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Whose network has failed, and who may leave for it.
+// Whose network has failed.
 #include <gtest/gtest.h>
 
 #include "path_world.hpp"
@@ -23,35 +23,29 @@ class blamed_pair : public testing::Test {
         world_.ports.clear();
         world_.run(duration);
     }
-    void give_tie_breaker(const ids& voters) {
-        world_.votes = {2, 1, false};
-        world_.with_vote = voters;
-        world_.rules(1).on_ring_most = world_.rules(2).on_ring_most = 50s;
-        world_.rules(1).arbiter = world_.rules(2).arbiter = ringd::quorum_arbiter::disk;
-    }
 
     path_world world_{2};
 };
 
-ids marked_of_halves(ringd::port_state first, ringd::port_state second, const ids& older) {
+ids marked_of_halves(ringd::port_state first, ringd::port_state second, const ids& unread) {
     path_world halves(4);
-    halves.without_report = older;
+    halves.without_report = unread;
     halves.network = graph(0b100001);
     halves.ports = {{1, first}, {2, first}, {3, second}, {4, second}};
     halves.run(3s);
     return halves.marked();
 }
 
-// Beside version 0.4.0, silence counts only against an answer.
+// Beside a node without a report, silence counts only against an answer.
 TEST(blame, never_marks_all_nodes_and_needs_positive_evidence) {
-    for (const ids& older : {ids(), ids{1}, ids({3, 4})}) {
+    for (const ids& unread : {ids(), ids{1}, ids({3, 4})}) {
         const auto is_worse = [&](auto one, auto other) {
-            const bool is_heard = other == gateway_answers || (other == unknown && older.empty());
+            const bool is_heard = other == gateway_answers || (other == unknown && unread.empty());
             return one == no_carrier ? other != one : one == gateway_lost && is_heard;
         };
         for (const auto first : {unknown, no_carrier, gateway_lost, gateway_answers}) {
             for (const auto second : {unknown, no_carrier, gateway_lost, gateway_answers}) {
-                EXPECT_EQ(marked_of_halves(first, second, older),
+                EXPECT_EQ(marked_of_halves(first, second, unread),
                           is_worse(first, second)   ? ids({1, 2})
                           : is_worse(second, first) ? ids({3, 4})
                                                     : ids());
@@ -81,7 +75,6 @@ TEST(blame, marks_a_node_that_boots_behind_a_dead_port) {
 
 TEST(blame, marks_the_smaller_side_but_not_for_a_drill) {
     path_world world(3);
-    world.rules(1).on_ring_most = 10s;
     world.network.set_all_of(1, 3, false);
     world.is_drill = true;
     world.run(60s);
@@ -135,32 +128,14 @@ TEST_F(blamed_pair, drops_a_former_mark_when_the_other_node_is_worse_off) {
     EXPECT_EQ(world_.marked(), ids{2});
 }
 
-TEST_F(blamed_pair, lets_either_node_leave_on_time_although_diskhbd_restarts) {
-    give_tie_breaker({1, 2});
+TEST_F(blamed_pair, keeps_the_mark_although_diskhbd_restarts) {
     for (const unsigned node : {1U, 2U}) {
         pull(node, 10s);
         world_.restart(node);
         world_.run(100ms);
         EXPECT_EQ(world_.marked(), ids{node});
-        world_.run(39s);
-        EXPECT_FALSE(world_.stands_back(1, 2));
-        world_.run(2s);
-        EXPECT_EQ(world_.choice(node, 3 - node).stands_back, stand_back::time_limit);
-        EXPECT_TRUE(world_.choice(3 - node, node).is_theirs);
         plug(60s);
     }
-}
-
-TEST_F(blamed_pair, lets_no_node_leave_without_evidence_or_unless_the_other_would_win) {
-    give_tie_breaker({1, 2});
-    world_.network = {};
-    world_.run(60s);
-    give_tie_breaker({1});
-    pull(1, 60s);
-    give_tie_breaker({1, 2});
-    world_.rules(2).on_ring_most.reset();
-    pull(1, 60s);
-    EXPECT_EQ(world_.changes(), 0U);
 }
 
 }  // namespace

@@ -12,10 +12,10 @@ namespace {
 using enum nic_fault;
 using outsider = lan::outsider;
 using diskhb::rules::client_reach;
-using diskhb::rules::manager_state;
 using diskhb::rules::own_network;
 using diskhb::rules::ring_gate;
 using ringd::closing_reason;
+using ringd::proxmox_state;
 using ringd::quorum_arbiter;
 using ringd::service_rule;
 
@@ -31,15 +31,9 @@ class closing_world : public host_world {
   public:
     closing_world(unsigned nodes, std::vector<lan> networks, bool has_network_manager = false)
         : host_world(nodes, std::move(networks), has_network_manager), count(nodes) {
-        use(service_rule::close, manager_state::pacemaker_alone);
+        use(service_rule::close);
     }
 
-    void use(service_rule rule, manager_state manager) {
-        for (unsigned id = 1; id <= count; ++id) {
-            rules(id).services = rule;
-            managers[id] = manager;
-        }
-    }
     void set_switch(nic_fault fault) {
         for (unsigned id = 1; id <= count; ++id) {
             lans[0].nics[id] = fault;
@@ -93,7 +87,6 @@ TEST(closing, takes_two_seconds_for_each_fault_of_a_nic) {
                 world.lans[0].nics[1] = fault;
                 EXPECT_TRUE(world.closes_in_time()) << nodes << ' ' << static_cast<int>(fault);
                 EXPECT_TRUE(world.choice(1, 2).is_shut && world.choice(2, 1).is_shut);
-                EXPECT_FALSE(world.decision(1).blamed.gives_up);
             }
         }
     }
@@ -147,10 +140,9 @@ TEST(closing, is_not_kept_off_by_evidence_that_comes_and_goes) {
 }
 
 TEST(closing, outlasts_restarts_boots_and_the_need_of_the_others) {
-    for (const auto manager : {manager_state::pacemaker_alone, manager_state::proxmox}) {
+    for (const auto proxmox : {proxmox_state::none, proxmox_state::with_ha_guests}) {
         closing_world world(3, {shared});
-        world.use(manager == manager_state::proxmox ? service_rule::by_host : service_rule::close,
-                  manager);
+        world.proxmox = proxmox;
         world.lans[0].nics[1] = cable;
         world.run(10s);
         world.reboot(1);
@@ -202,29 +194,50 @@ TEST(closing, ignores_a_death) {
 }
 
 TEST(closing, is_not_for_stay_a_drill_or_proxmox_without_guests) {
-    const std::vector<std::pair<service_rule, manager_state>> cases{
-        {service_rule::stay, manager_state::pacemaker_alone},
-        {service_rule::unset, manager_state::none},
-        {service_rule::by_host, manager_state::none},
-        {service_rule::by_host, manager_state::proxmox_idle},
-        {service_rule::close, manager_state::proxmox_idle},
-        {service_rule::close, manager_state::pacemaker_alone}};
-    for (const auto& [rule, manager] : cases) {
+    const std::vector<std::pair<service_rule, proxmox_state>> cases{
+        {service_rule::stay, proxmox_state::none},
+        {service_rule::unset, proxmox_state::none},
+        {service_rule::move, proxmox_state::idle},
+        {service_rule::close, proxmox_state::idle},
+        {service_rule::close, proxmox_state::none}};
+    for (const auto& [rule, proxmox] : cases) {
         closing_world world(3, {shared});
-        world.use(rule, manager);
-        world.is_drill = std::pair(rule, manager) == cases.back();
+        world.use(rule);
+        world.proxmox = proxmox;
+        world.is_drill = std::pair(rule, proxmox) == cases.back();
         world.distort = [](unsigned, own_network& found) { found.has_uncarried_subnet = true; };
         world.lans[0].nics[1] = cable;
         EXPECT_TRUE(world.stays_whole(60s)) << name_of(rule);
     }
 }
 
-TEST(closing, replaces_a_standby_that_cannot_act) {
-    for (const auto manager : {manager_state::pacemaker_alone, manager_state::pacemaker_silent}) {
-        closing_world world(2, {shared});
-        world.use(service_rule::by_host, manager);
+TEST(closing, is_what_a_missing_key_means_under_a_manager) {
+    closing_world world(2, {shared});
+    world.use(rule_in_force(service_rule::unset, true));
+    world.lans[0].nics[1] = cable;
+    EXPECT_TRUE(world.closes_in_time());
+    EXPECT_EQ(rule_in_force(service_rule::unset, false), service_rule::unset);
+    EXPECT_EQ(rule_in_force(service_rule::stay, true), service_rule::stay);
+}
+
+// With max_on_ring_s, or at the deadline of its standby, it shows an open gate.
+TEST(closing, of_version_0_6_0_is_obeyed) {
+    for (const ring_gate gate : {ring_gate::open, ring_gate::closed}) {
+        closing_world world(2, {of_cluster, of_clients});
         world.lans[0].nics[1] = cable;
-        EXPECT_TRUE(world.closes_in_time());
+        ASSERT_TRUE(world.stays_whole(10s));
+        world.sense = [gate, sensor = world.sense](unsigned node, ringd::path_input& input) {
+            sensor(node, input);
+            if (node == 2) {
+                ringd::path_view& theirs = *input.peers.front().view;
+                theirs.entries.front().stands_back = stand_back::time_limit;
+                theirs.entries.front().ring = ringd::ring_offer::no;
+                theirs.report->split->gate = gate;
+            }
+        };
+        world.run(100ms);
+        EXPECT_TRUE(world.decision(2).closes_ring_to(1));
+        EXPECT_TRUE(world.stays_apart(60s));
     }
 }
 
@@ -305,13 +318,6 @@ TEST(evidence, outlasts_a_router_that_answers_few_pings) {
         world.run(3s);
         EXPECT_TRUE(world.stays_whole(120s)) << pings_per_s;
     }
-    for (const unsigned pings_per_s : {5U, 1U}) {
-        host_world world(2, {of_cluster, {false, true, outsider::answers}});
-        world.lans[1].pings_per_s = pings_per_s;
-        world.lans[0].nics[2] = cable;
-        world.live(300s);
-        EXPECT_EQ(world.orders, 0U) << "with the standby; " << pings_per_s;
-    }
 }
 
 TEST(evidence, is_the_proof_of_the_relay_while_it_lasts) {
@@ -327,11 +333,10 @@ TEST(evidence, is_the_proof_of_the_relay_while_it_lasts) {
 }
 
 TEST(evidence, needs_all_subnets_of_the_nodes_under_pacemaker) {
-    for (const auto rule : {service_rule::close, service_rule::by_host, service_rule::unset}) {
+    for (const auto rule : {service_rule::close, service_rule::move}) {
         for (const bool is_shared_loss : {false, true}) {
             closing_world world(3, {of_cluster, of_clients});
-            world.use(rule, rule == service_rule::by_host ? manager_state::pacemaker_busy
-                                                          : manager_state::pacemaker_alone);
+            world.use(rule);
             world.distort = [](unsigned node, own_network& found) {
                 found.has_uncarried_subnet = node == 2;
             };
@@ -343,36 +348,14 @@ TEST(evidence, needs_all_subnets_of_the_nodes_under_pacemaker) {
     }
 }
 
-// The probes find the loss of the subnet, but only knet finds the split.
-TEST(evidence, of_a_lost_subnet_closes_in_time_beside_a_standby) {
-    for (const bool lasts : {true, false}) {
-        closing_world world(2, {shared});
-        world.use(service_rule::by_host, manager_state::pacemaker_busy);
-        world.knet_delay = 1500ms;  // with the default token
-        world.lans[0].nics[1] = silent;
-        world.run(700ms);
-        world.distort = [](unsigned node, own_network& found) {
-            found.has_uncarried_subnet = node == 1;
-        };
-        if (lasts) {
-            world.run(bound - 700ms);
-            EXPECT_TRUE(world.choice(1, 2).is_shut && world.choice(2, 1).is_shut);
-        } else {
-            world.run(500ms);  // until the route is set
-            world.distort = {};
-            EXPECT_TRUE(world.stays_whole(60s));
-        }
-    }
-}
-
 TEST(evidence, on_proxmox_is_about_the_guests) {
-    for (const auto manager : {manager_state::proxmox, manager_state::pacemaker_alone}) {
+    for (const auto proxmox : {proxmox_state::with_ha_guests, proxmox_state::none}) {
         lan guests;
         guests.has_guest = true;
         closing_world world(3, {{true, false, outsider::answers}, guests});
-        world.use(service_rule::close, manager);
+        world.proxmox = proxmox;
         world.lans[0].nics[1] = cable;
-        if (manager == manager_state::proxmox) {
+        if (proxmox != proxmox_state::none) {
             EXPECT_TRUE(world.stays_whole(60s));
             world.lans[1].nics[1] = cable;
         }
@@ -456,7 +439,8 @@ TEST(quorum_disk, leaves_halves_joined_that_cannot_be_ranked) {
 // knet keeps the link, and a few probes are answered.
 TEST(heavy_loss, mutes_the_link_at_the_worse_node_until_it_is_clean) {
     for (const unsigned nodes : {2U, 3U}) {
-        service_world world(nodes, true);
+        service_world world(nodes);
+        world.use(service_rule::close);
         world.ports[1] = ringd::port_state::unknown;
         for (unsigned other = 2; other <= nodes; ++other) {
             world.lossy.insert({{1, other}, {other, 1}});
@@ -481,7 +465,8 @@ TEST(heavy_loss, mutes_the_link_at_the_worse_node_until_it_is_clean) {
 }
 
 TEST(heavy_loss, mutes_no_link_that_only_flaps) {
-    service_world world(2, true);
+    service_world world(2);
+    world.use(service_rule::close);
     world.ports[1] = ringd::port_state::unknown;
     world.lossy_links_flap = true;
     world.lossy = world.faulty = {{1, 2}, {2, 1}};
@@ -491,7 +476,8 @@ TEST(heavy_loss, mutes_no_link_that_only_flaps) {
 }
 
 TEST(heavy_loss, of_all_nodes_is_made_up_for) {
-    service_world world(3, true);
+    service_world world(3);
+    world.use(service_rule::close);
     world.ports.clear();
     world.lossy = world.faulty = {{1, 2}, {2, 1}, {1, 3}, {3, 1}, {2, 3}, {3, 2}};
     world.run(60s);

@@ -35,7 +35,7 @@ host_world::host_world(unsigned nodes, std::vector<lan> networks, bool has_netwo
     if (std::ranges::any_of(lans, &lan::has_qnetd)) {
         use_arbiter(ringd::quorum_arbiter::qdevice);
     }
-    live(20s);
+    run(20s);
 }
 
 nic_fault host_world::fault_of(unsigned node, const lan& where) const {
@@ -78,9 +78,6 @@ void host_world::follow_wiring() {
         } else if (way != lans.end() && now() - heard_by_qnetd_[one] > 4s * one + 4s) {
             with_vote.erase(one);
         }
-    }
-    for (unsigned next = 1; managed(active).is_standby && next <= nodes_; ++next) {
-        active = managed(next).is_standby ? active : next;
     }
 }
 

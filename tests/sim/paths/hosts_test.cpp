@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// From raw answers to the standby, on hosts with several networks.
+// From raw answers to the ranking of the nodes, on hosts with several networks.
 #include <gtest/gtest.h>
 
 #include "host_world.hpp"
@@ -19,14 +19,14 @@ const lan of_cluster{true};
 const lan of_clients{false, true, outsider::answers, outsider::answers};
 const lan management{false, false, outsider::answers};
 
-// Returns who is in standby once Corosync alone would have acted.
+// Returns who is marked once Corosync alone would have acted.
 id_set outcome(host_world& world) {
-    world.live(wait - 200ms);
-    EXPECT_EQ(world.in_standby(), id_set());
-    world.live(1s);
-    const id_set found = world.in_standby();
-    world.live(90s);
-    EXPECT_EQ(world.in_standby(), found);
+    world.run(wait - 200ms);
+    EXPECT_EQ(world.marked(), id_set());
+    world.run(1s);
+    const id_set found = world.marked();
+    world.run(90s);
+    EXPECT_EQ(world.marked(), found);
     return found;
 }
 
@@ -52,9 +52,9 @@ TEST(witnesses, count_from_the_fault_if_knet_notices_it_late) {
 TEST(witnesses, that_have_answered_pings_prove_nothing_by_arp) {
     host_world world(2, {shared});
     world.lans[0].nics[1] = firewall;
-    world.live(4s);
+    world.run(4s);
     for (int step = 0; step < 200; ++step) {
-        world.live(100ms);
+        world.run(100ms);
         ASSERT_EQ(world.states(1).networks.front().view.state, network_state::filtered) << step;
     }
 }
@@ -68,10 +68,10 @@ TEST(witnesses, are_asked_by_arp_if_they_never_answered_pings) {
 TEST(witnesses, are_known_to_a_diskhbd_that_starts_behind_a_firewall) {
     host_world world(2, {bare});
     world.lans[0].nics[1] = firewall;
-    world.live(3s);
+    world.run(3s);
     world.forget(1);
-    world.live(wait + 3s);
-    EXPECT_EQ(world.in_standby(), id_set{1});
+    world.run(wait + 3s);
+    EXPECT_EQ(world.marked(), id_set{1});
 }
 
 TEST(witnesses, are_never_a_node_or_a_virtual_ip) {
@@ -88,15 +88,15 @@ TEST(witnesses, are_never_a_node_or_a_virtual_ip) {
 TEST(witnesses, are_asked_by_arp_again_when_they_stop_to_answer_all_pings) {
     host_world world(2, {{true, true, outsider::answers}});
     world.lans[0].gateway = outsider::ignores_pings;
-    world.live(100s);
+    world.run(100s);
     EXPECT_EQ(world.states(1).networks.front().view.state, network_state::answers);
 }
 
 TEST(witnesses, that_answer_another_node_are_not_forgotten) {
     host_world world(2, {of_cluster, of_clients});
     world.lans[1].nics[1] = firewall;
-    world.live(300s);
-    EXPECT_EQ(world.orders, 0U) << "Corosync's links suffice";
+    world.run(300s);
+    EXPECT_EQ(world.marked(), id_set()) << "Corosync's links suffice";
     world.lans[0].blocks_nodes = true;
     EXPECT_EQ(outcome(world), id_set{1});
 }
@@ -104,7 +104,7 @@ TEST(witnesses, that_answer_another_node_are_not_forgotten) {
 TEST(witnesses, get_few_packets) {
     host_world idle(2, {shared});
     idle.asked.clear();
-    idle.live(600s);
+    idle.run(600s);
     EXPECT_LE(idle.asked[question_kind::ping], 41U);
     EXPECT_EQ(idle.asked[question_kind::arp], 0U);
 
@@ -116,11 +116,11 @@ TEST(witnesses, get_few_packets) {
     }
     for (int second = 0; second < 30; ++second) {
         world.asked.clear();
-        world.live(1s);
+        world.run(1s);
         ASSERT_LE(world.asked[question_kind::arp], 9U);
     }
     EXPECT_EQ(world.asked[question_kind::ping], 0U) << "each would make the kernel ask by ARP";
-    EXPECT_EQ(world.in_standby(), id_set{1});
+    EXPECT_EQ(world.marked(), id_set{1});
 }
 
 TEST(clients, count_if_any_node_has_seen_them) {
@@ -133,13 +133,13 @@ TEST(clients, keep_out_a_node_that_boots_without_their_network) {
     for (const nic_fault fault : {cable, silent, firewall}) {
         host_world world(2, {bare, management});
         world.lans[0].nics[1] = fault;
-        world.live(wait + 2s);
-        world.managers.erase(1);
+        world.run(wait + 2s);
+        world.use(ringd::service_rule::close);
         world.forget(1);
         world.boot(1);
         for (int step = 0; step < 600; ++step) {
             world.run(100ms);
-            ASSERT_EQ(world.out(), id_set{1}) << static_cast<int>(fault) << ", step " << step;
+            ASSERT_FALSE(world.reach().has(1, 2)) << static_cast<int>(fault) << ", step " << step;
         }
     }
 }
@@ -150,14 +150,14 @@ TEST(clients, are_remembered_after_their_address_has_gone) {
     EXPECT_EQ(outcome(world), id_set{1});
 }
 
-TEST(clients, on_another_network_keep_their_services) {
-    for (const unsigned nodes : {2U, 3U}) {
-        for (const nic_fault fault : {cable, silent, firewall}) {
-            host_world world(nodes, {of_cluster, of_clients, {}}, true);
-            world.lans[0].nics[1] = world.lans[2].nics[1] = fault;
-            world.lans[1].is_router_down = true;  // for all nodes
-            EXPECT_EQ(outcome(world), id_set());
-        }
+TEST(clients, that_all_nodes_have_lost_count_against_none) {
+    for (const nic_fault fault : {cable, silent}) {
+        host_world world(2, {of_cluster, {false, true, outsider::answers}});
+        world.lans[0].of_switch = world.lans[1].of_switch = fault;
+        EXPECT_EQ(outcome(world), id_set());
+        world.lans[0].of_switch = none;
+        world.lans[0].nics[2] = cable;
+        EXPECT_EQ(outcome(world), id_set{2}) << "Corosync's network decides";
     }
 }
 
@@ -178,7 +178,7 @@ TEST(clients, of_equal_rank_tie) {
     }
 }
 
-TEST(clients, are_not_moved_for_an_old_fault_of_a_link_without_them) {
+TEST(clients, are_not_cut_off_by_an_old_fault_of_a_link_without_them) {
     host_world world(2, {of_cluster, shared});
     world.lans[0].nics[1] = cable;
     world.lans[1].blocks_nodes = true;
@@ -203,20 +203,6 @@ TEST(halves, are_told_apart_by_qnetd_before_its_vote_ends) {
     world.lans[0].is_first_room_cut = true;
     EXPECT_EQ(outcome(world), id_set{1});
     EXPECT_EQ(world.decision(2).blamed.cause, ringd::shortfall::quorum_device);
-}
-
-TEST(status, tells_both_nodes_when_a_standby_ends) {
-    host_world world(2, {shared});
-    world.lans[0].nics[1] = cable;
-    world.live(wait + 2s);
-    EXPECT_TRUE(world.decision(1).blamed.returns_in_s.empty());
-    world.repair();
-    world.live(10s);
-    const auto promised = std::chrono::seconds(world.decision(2).blamed.returns_in_s.at(1));
-    world.live(promised - 2s);
-    EXPECT_EQ(world.in_standby(), id_set{1});
-    world.live(3s);
-    EXPECT_EQ(world.in_standby(), id_set());
 }
 
 // The first network has the services. Somebody there answers pings, or nothing could tell.
@@ -253,7 +239,7 @@ bool is_in_majority(const host_world& world, unsigned node, unsigned nodes) {
     return 2 * world.network.reached_by(node, nodes) > nodes;
 }
 
-// Returns whether the node has rightly given up.
+// Returns whether the node is marked.
 bool check_node(const host_world& world, unsigned node, unsigned nodes) {
     bool could_serve_better = false;
     bool has_heir = false;
@@ -265,34 +251,33 @@ bool check_node(const host_world& world, unsigned node, unsigned nodes) {
                         is_in_majority(world, other, nodes);
         }
     }
-    const bool gives_up = world.in_standby().contains(node);
+    const bool is_marked = world.marked().contains(node);
     if (is_in_majority(world, node, nodes)) {
-        EXPECT_FALSE(gives_up) << "a majority gives up: " << node;
+        EXPECT_FALSE(is_marked) << "a majority is marked: " << node;
     } else {
-        EXPECT_TRUE(gives_up || !could_serve_better) << "clients wait for node " << node;
-        EXPECT_TRUE(!gives_up || has_heir) << "clients lose node " << node;
+        EXPECT_TRUE(is_marked || !could_serve_better) << "clients wait for node " << node;
+        EXPECT_TRUE(!is_marked || has_heir) << "clients lose node " << node;
     }
-    return gives_up;
+    return is_marked;
 }
 
-TEST(drawn_hosts, keep_their_services_only_where_clients_are_no_worse_off) {
-    unsigned standbys = 0;
+TEST(drawn_hosts, are_ranked_by_what_their_clients_get) {
+    unsigned marks = 0;
     for (unsigned seed = 0; seed < 400 && !HasFailure(); ++seed) {
         SCOPED_TRACE(seed);
         std::mt19937 random(seed);
         const unsigned nodes = seed % 3 == 0 ? 3 : 2;
         host_world world(nodes, draw_networks(nodes, random), random() % 2 == 0);
         draw_faults(world, nodes, random);
-        world.live(wait + 8s);
+        world.run(wait + 8s);
         for (unsigned node = 1; node <= nodes; ++node) {
-            standbys += check_node(world, node, nodes) ? 1 : 0;
+            marks += check_node(world, node, nodes) ? 1 : 0;
         }
         world.repair();
-        world.live(32s);
-        EXPECT_EQ(world.in_standby(), id_set());
-        EXPECT_EQ(world.fenced, id_set());
+        world.run(32s);
+        EXPECT_EQ(world.marked(), id_set());
     }
-    EXPECT_GT(standbys, 100U);
+    EXPECT_GT(marks, 100U);
 }
 
 }  // namespace

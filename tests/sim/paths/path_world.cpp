@@ -12,8 +12,7 @@ diskhb::rules::network_report report_of(const diskhb::rules::own_network& summar
     diskhb::rules::network_report report{
         {{{1},
           summary.serves_nodes_alone ? client_sign::none : client_sign::possible,
-          states.at(static_cast<std::size_t>(summary.port))}},
-        summary.has_lost_qnetd ? silent : unknown};
+          states.at(static_cast<std::size_t>(summary.port))}}};
     if (summary.serves_nodes_alone) {
         report.networks.push_back(
             {{100}, client_sign::possible, summary.has_lost_other_network ? silent : answers});
@@ -64,10 +63,16 @@ path_world::path_world(unsigned nodes)
     : network(graph::whole(nodes)), ring(graph::whole(nodes)), nodes_(nodes) {
     votes.needed = nodes / 2 + 1;
     for (unsigned id = 1; id <= nodes; ++id) {
-        rules(id) = {id, token, {}, {}, token * 6 / 5};
+        rules(id) = {id, token, {}, token * 6 / 5};
         for (unsigned other = 1; other <= nodes; ++other) {
             rules(id).votes[other] = 1;
         }
+    }
+}
+
+void path_world::use(ringd::service_rule rule) {
+    for (node& each : nodes_) {
+        each.rules.services = rule;
     }
 }
 
@@ -104,7 +109,7 @@ void path_world::step(unsigned id) {
                             {},
                             hosts[id],
                             is_drill,
-                            managers[id]};
+                            proxmox};
     input.network.port = ports[id];
     input.network.of_services = input.network.of_guests = reach_of(input.network);
     input.votes.has_device_vote = with_vote.contains(id);
@@ -124,7 +129,8 @@ void path_world::step(unsigned id) {
             sight.view = ringd::parse_path_view(heard->second.note.bytes());
         }
         // knet keeps the link over a ring up for seconds after the ring has stalled.
-        sight.is_ring_sound = is_ring_sound && sight.silent_for && *sight.silent_for < 4s;
+        sight.is_ring_sound = is_ring_sound && !without_corosync.contains(other) &&
+                              sight.silent_for && *sight.silent_for < 4s;
         if (network.has(id, other)) {
             own.answered_at[other] = now_;
             sight.answering = without_answers.contains(id) ? 0 : 1;

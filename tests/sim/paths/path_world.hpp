@@ -62,6 +62,7 @@ class path_world {
     milliseconds now() const { return now_; }
     // How often any choice has changed.
     unsigned changes() const { return changes_; }
+    void use(ringd::service_rule rule);  // on all nodes
     ringd::path_rules& rules(unsigned node) { return nodes_[node - 1].rules; }
 
     graph network;
@@ -75,10 +76,10 @@ class path_world {
     std::set<unsigned> without_link;     // the opposite
     std::map<unsigned, ringd::port_state> ports;
     std::map<unsigned, diskhb::rules::own_network> hosts;  // but for the port and the report
-    std::set<unsigned> without_report;                     // as version 0.4.0
+    std::set<unsigned> without_report;                     // as before the host has been read
     // Replaces those three by a sensor.
     std::function<void(unsigned node, ringd::path_input&)> sense;
-    std::map<unsigned, diskhb::rules::manager_state> managers;
+    ringd::proxmox_state proxmox = ringd::proxmox_state::none;
     milliseconds knet_delay{0};  // until it gives a silent link up
     bool waits_for_all = false;  // a new Corosync
     bool is_drill = false;

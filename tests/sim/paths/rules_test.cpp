@@ -102,7 +102,7 @@ TEST_F(three_nodes, keep_the_ring_between_the_survivors_of_a_death) {
     }
 }
 
-TEST_F(three_nodes, use_the_ring_toward_a_node_of_an_older_version_as_before) {
+TEST_F(three_nodes, use_the_ring_toward_a_node_without_a_view) {
     path_world world(3);
     world.old = {1};
     world.network.set_all_of(1, 3, false);
@@ -266,7 +266,7 @@ TEST_F(three_nodes, take_no_long_stall_of_a_sealed_volume_for_a_reboot) {
 }
 
 TEST_F(three_nodes, count_an_avoided_network_as_a_network) {
-    world_.rules(1).on_ring_most = 10s;
+    world_.use(ringd::service_rule::close);
     world_.faulty = {{1, 2}, {1, 3}};
     world_.run(1s);
     const unsigned changes = world_.changes();
@@ -274,22 +274,8 @@ TEST_F(three_nodes, count_an_avoided_network_as_a_network) {
     EXPECT_EQ(world_.changes(), changes);
 }
 
-TEST_F(three_nodes, let_a_node_leave_that_has_lived_on_the_ring_for_too_long) {
-    world_.rules(1).on_ring_most = world_.rules(2).on_ring_most = 30s;
-    cut_node_1();
-    world_.run(27s);
-    EXPECT_TRUE(is_whole());
-    world_.run(2s);
-    EXPECT_TRUE(is_node_1_apart());
-    EXPECT_EQ(world_.choice(2, 1).stands_back, stand_back::time_limit);
-    EXPECT_TRUE(world_.choice(2, 1).is_theirs);
-    // The others need it again.
-    world_.network = {};
-    EXPECT_LE(wait_for_whole(), token + 1s);
-}
-
 TEST_F(three_nodes, tell_nothing_about_a_node_that_dies_during_a_stand_back) {
-    world_.rules(1).on_ring_most = 10s;
+    world_.use(ringd::service_rule::close);
     cut_node_1();
     world_.run(20s);
     ASSERT_TRUE(world_.choice(1, 3).is_in_effect);
@@ -298,19 +284,8 @@ TEST_F(three_nodes, tell_nothing_about_a_node_that_dies_during_a_stand_back) {
     EXPECT_FALSE(world_.choice(1, 3).is_in_effect);
 }
 
-TEST_F(three_nodes, let_no_node_leave_while_another_joins) {
-    world_.rules(1).on_ring_most = 30s;
-    world_.network = {};
-    world_.run(60s);
-    world_.network.set(2, 3, true);
-    world_.run(token + token * 6 / 5);  // Corosync's token and consensus
-    EXPECT_EQ(world_.changes(), 0U);
-    world_.run(token);
-    EXPECT_TRUE(is_node_1_apart());
-}
-
 TEST_F(three_nodes, let_no_node_leave_that_a_quorum_needs) {
-    world_.rules(1).on_ring_most = 30s;
+    world_.use(ringd::service_rule::close);
     world_.votes.needed = 3;
     cut_node_1();
     world_.run(60s);
@@ -340,8 +315,8 @@ TEST(path_view, ends_with_as_much_of_the_report_as_fits) {
     const network_view network{
         {1, 0x0203, true}, net::client_sign::certain, network_state::filtered, 40, {gateway}};
     ringd::path_view view;
-    view.report = {{network}, network_state::answers, 27};
-    const std::array<std::uint8_t, 23> expected{'v', '1', 0, 0,    'n', 5, 1, 27, 0, 1, 0,  0,
+    view.report = {{network}, network_state::answers};
+    const std::array<std::uint8_t, 23> expected{'v', '1', 0, 0,    'n', 5, 1, 0,  0, 1, 0,  0,
                                                 0,   3,   2, 0x32, 40,  1, 6, 10, 0, 0, 254};
     const node_note note = encode(view);
     EXPECT_TRUE(std::ranges::equal(note.bytes(), std::as_bytes(std::span(expected))));

@@ -40,7 +40,6 @@ class recorded_node : public saving_test {
         recorder_.emplace(log(), folder());
         for (unsigned id = 1; id <= 3; ++id) {
             world_.rules(id).services = services;
-            world_.managers[id] = rules::manager_state::pacemaker_settled;
             world_.ports[id] = port_state::gateway_answers;
         }
         world_.sense = [this](unsigned id, path_input& input) {
@@ -107,35 +106,28 @@ TEST_F(recorded_node, saves_the_minute_before_a_close) {
     EXPECT_THAT(files("close"), SizeIs(1));
 }
 
-// The second standby lasts twice as long, which only the state at the file's begin tells.
+// The second mark lasts twice as long, which only the state at the file's begin tells.
 TEST_F(recorded_node, replays_what_depends_on_earlier_minutes) {
-    begin(service_rule::move);
+    begin(service_rule::close);
     run(20s);
-    for (const auto sound : {3min, 0min}) {
+    for (const auto sound : {180s, 70s, 0s}) {
         set_cable(false);
         run(20s);
         set_cable(true);
         run(sound);
     }
-    run(45s);
-    set_cable(false);
-    run(20s);
-    set_cable(true);
-    run(65s);
-    set_cable(false);
-    run(20s);
-    ASSERT_THAT(files("services"), SizeIs(3));
-    const std::string last = content_of(files("services").back());
+    ASSERT_THAT(files("close"), SizeIs(3));
+    const std::string last = content_of(files("close").back());
     const auto result = replay_file(last);
     EXPECT_EQ(result.differing_steps, 0U) << verdict_of(result);
-    EXPECT_THAT(result.reasons, Contains(HasSubstr("given_up=cut_off")));
+    EXPECT_THAT(result.reasons, Contains(HasSubstr("cut_off=true")));
 
     const auto forgetful = replay_file(edited(last, "\"term_\"", "\"former_\""));
     EXPECT_THAT(forgetful.notes,
                 ElementsAre("the file lacks state.blame_.term_, which has its default",
                             "this release lacks state.blame_.former_"));
     EXPECT_THAT(verdict_of(forgetful),
-                HasSubstr("at 0.0 s, decision.blamed.gives_up was 1, and is now 0"));
+                HasSubstr("at 0.0 s, decision.blamed.is_cut_off was 1, and is now 0"));
     EXPECT_THAT(refusal_of(forgetful.renewed), HasSubstr("accepted: alike"));
 }
 
@@ -196,7 +188,7 @@ TEST_F(recorded_relay, is_saved_when_it_starts) {
 // Returns the tape's file after 75 s. In a storm, all entries of all views change in each step.
 std::string file_of_32_nodes(bool is_storm, std::size_t bytes_most) {
     std::minstd_rand random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp)
-    path_rules rules{1, 22s, {{1, 1}}, {}};
+    path_rules rules{1, 22s, {{1, 1}}};
     path_input input{true, true, {17}, {}};
     for (std::uint32_t id = 2; id <= 32; ++id) {
         rules.votes[id] = 1;

@@ -39,14 +39,14 @@ TEST_F(stored_decision, of_a_day_of_flapping_are_few_and_begin_with_the_first) {
 
 TEST_F(stored_decision, displaces_only_the_oldest_of_its_kind) {
     decision_store store(log(), folder());
-    save(store, decision_kind::services, 0s);
+    save(store, decision_kind::relay, 0s);
     for (int day = 0; day < 15; ++day) {
         save(store, decision_kind::close, day * 24h);
         finish(store, day * 24h);
     }
     ASSERT_THAT(files("close"), SizeIs(decision_store::files_most));
     EXPECT_EQ(content_of(files("close").front()), std::to_string(5 * 86400));
-    EXPECT_THAT(files("services"), SizeIs(1));
+    EXPECT_THAT(files("relay"), SizeIs(1));
 }
 
 TEST_F(stored_decision, that_finds_no_folder_is_one_message) {
@@ -71,7 +71,7 @@ TEST_F(stored_decision, that_cannot_be_written_leaves_nothing_and_displaces_noth
     (void)std::signal(SIGXFSZ, SIG_IGN);
     ASSERT_EQ(setrlimit(RLIMIT_FSIZE, &two_bytes), 0);
     save(store, decision_kind::close, 1000h);
-    save(store, decision_kind::services, 1000h);
+    save(store, decision_kind::relay, 1000h);
     finish(store, 1000h);
     ASSERT_EQ(setrlimit(RLIMIT_FSIZE, &usual), 0);
     EXPECT_THAT(lines_with("cannot save"), ElementsAre(HasSubstr("File too large")));

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/host/network_record.hpp"
 
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 
 #include "base/clock.hpp"
+#include "base/content_of.hpp"
 
 namespace diskhb::daemon::network_record_tests {
 namespace {
@@ -27,17 +28,21 @@ class network_record_test : public testing::Test {
     std::string folder_ = testing::TempDir() + "/diskhb-record-XXXXXX";
 };
 
-TEST_F(network_record_test, reads_the_line_of_each_release) {
-    network_record wanted{
-        .is_cut_off = true, .had_gateway = true, .had_network = true, .alone_since_ns = 4711};
-    EXPECT_EQ(read_from("1 0 1 0 1 4711 ", ""), wanted) << "0.3.0";
-    wanted.gives_up = true;
-    EXPECT_EQ(read_from("1 0 1 0 1 4711 ", " 1 0"), wanted) << "0.4.0 and 0.5.0";
-    wanted.closing_reason = 3;
-    wanted.closed_for = 1;
-    wanted.is_lasting = true;
-    wanted.closed = {2, 7};
-    EXPECT_EQ(read_from("1 0 1 0 1 4711 ", " 1 0 3 1 1 2 7"), wanted) << "0.6.0";
+TEST_F(network_record_test, reads_the_line_of_version_0_6_0) {
+    const network_record wanted{.is_cut_off = true,
+                                .had_network = true,
+                                .closing_reason = 3,
+                                .closed_for = 1,
+                                .closed = {2, 7}};
+    EXPECT_EQ(read_from("1 0 1 1 1 4711 ", " 1 0 3 1 1 2 7"), wanted);
+}
+
+TEST_F(network_record_test, keeps_the_places_of_the_words) {
+    const network_record record{true, true, true, true, 4, 2, {2, 7}};
+    ASSERT_EQ(write_network_record(folder_ + "/diskhbd.sock", record), "");
+    EXPECT_THAT(content_of(folder_ + "/diskhbd.network"),
+                testing::MatchesRegex("1 1 0 0 1 0 [0-9]+ 0 1 4 2 1 2 7\n"));
+    EXPECT_EQ(read_network_record(folder_ + "/diskhbd.sock"), record);
 }
 
 }  // namespace

@@ -72,22 +72,25 @@ TEST_F(path_config_test, has_only_the_key_services_without_corosync) {
         "[cluster]\nname = 'c'\nnodes = [{id = 1, name = 'n1', address = '192.0.2.1'}, "
         "{id = 2, name = 'n2', address = '192.0.2.2'}]\n";
     EXPECT_FALSE(with("").paths.has_host_list());
-    EXPECT_EQ(with(hosts).paths.host_services, service_rule::by_host);
+    EXPECT_EQ(with(hosts).paths.host_services, service_rule::unset);
     EXPECT_EQ(with(hosts + "[paths]\nservices = 'stay'").paths.host_services, service_rule::stay);
-    EXPECT_FALSE(with(hosts + "[paths]\nservices = 'move'").paths.rules.may_leave());
-    for (const char* const key : {"relay = true", "max_on_ring_s = 60"}) {
+    EXPECT_FALSE(with(hosts + "[paths]\nservices = 'move'").paths.rules.may_close());
+    EXPECT_FALSE(with(hosts).paths.avoids_faulty_network);
+    EXPECT_EQ(with(hosts + "[paths]\nservices = 'auto'").paths.host_services, service_rule::unset);
+    for (const char* const key : {"relay = true", "max_on_ring_s = 60", "services = 'close'"}) {
         EXPECT_THAT(refusal_of(hosts + "[paths]\n" + key), HasSubstr("needs Corosync"));
     }
 }
 
-TEST_F(path_config_test, has_both_keys_off_if_they_are_absent) {
-    for (const char* const keys : {"", "[paths]", "[paths]\navoid_faulty_network = false"}) {
-        const auto config = with(keys);
-        EXPECT_EQ(config.paths.tapped, 0) << keys;
-        EXPECT_FALSE(config.paths.rules.on_ring_most) << keys;
-        EXPECT_THAT(config.peers.paths, IsEmpty()) << "nothing is probed";
-        EXPECT_EQ(describe(config.paths), "");
+TEST_F(path_config_test, avoids_a_faulty_network_unless_the_file_says_no) {
+    for (const char* const keys : {"", "[paths]"}) {
+        EXPECT_EQ(with(keys).paths.tapped, 1) << keys;
+        EXPECT_EQ(with(keys).peers.paths.size(), 2U) << keys;
     }
+    const auto config = with("[paths]\navoid_faulty_network = false");
+    EXPECT_EQ(config.paths.tapped, 0);
+    EXPECT_THAT(config.peers.paths, IsEmpty()) << "nothing is probed";
+    EXPECT_EQ(describe(config.paths), "");
 }
 
 TEST_F(path_config_test, probes_and_may_avoid_the_network_but_not_the_ring) {
@@ -99,13 +102,21 @@ TEST_F(path_config_test, probes_and_may_avoid_the_network_but_not_the_ring) {
     EXPECT_EQ(with(std::string("peers = true\n") + avoid).peers.paths, config.peers.paths);
 }
 
-TEST_F(path_config_test, takes_a_time_limit_and_says_that_it_needs_three_nodes) {
-    EXPECT_EQ(with("[paths]\nmax_on_ring_s = 10").paths.rules.on_ring_most,
-              std::chrono::seconds(10));
-    EXPECT_THAT(with("[paths]\nmax_on_ring_s = 86400").paths.problems, IsEmpty());
-    nodes = 2;
-    EXPECT_THAT(with("[paths]\nmax_on_ring_s = 60").paths.problems,
-                ElementsAre(HasSubstr("max_on_ring_s has no effect")));
+TEST_F(path_config_test, reads_the_keys_of_the_standby_as_a_close) {
+    using enum service_rule;
+    const std::map<std::string, service_rule> cases{
+        {"", unset},
+        {"services = 'auto'", close},
+        {"services = 'move'", move},
+        {"services = 'stay'\ncut_off_after_s = 3600\nstop_deadline_s = 1", stay},
+        {"max_on_ring_s = 10", close},
+        {"services = 'stay'\nmax_on_ring_s = 86400", close},
+        {"services = 'move'\nmax_on_ring_s = 60", move}};
+    for (const auto& [keys, rule] : cases) {
+        const auto paths = with("[paths]\n" + keys).paths;
+        EXPECT_EQ(paths.rules.services, rule) << keys;
+        EXPECT_THAT(paths.problems, IsEmpty()) << keys;
+    }
 }
 
 TEST_F(path_config_test, refuses_bad_values_with_their_place) {
@@ -133,6 +144,7 @@ TEST_F(path_config_test, avoids_no_link_over_sctp) {
     network += "knet_transport: sctp\n";
     EXPECT_EQ(with(avoid).paths.tapped, 0);
     EXPECT_THAT(with(avoid).paths.problems, ElementsAre(HasSubstr("knet_transport is sctp")));
+    EXPECT_THAT(with("").paths.problems, IsEmpty()) << "nobody has asked for it";
 }
 
 TEST_F(path_config_test, keeps_the_probes_off_the_ports_of_corosync_also_without_peers) {
@@ -141,17 +153,18 @@ TEST_F(path_config_test, keeps_the_probes_off_the_ports_of_corosync_also_without
     EXPECT_THAT(refusal_of(avoid), HasSubstr("may use UDP port 5404; set peer_port"));
     EXPECT_EQ(with(std::string("peer_port = 6000\n") + avoid).peers.port, 6000);
     EXPECT_EQ(with(std::string("peers = false\npeer_port = 6000\n") + avoid).peers.port, 6000);
-    EXPECT_THAT(refusal_of("peer_port = 6000\n"), HasSubstr("has no effect"));
+    EXPECT_THAT(refusal_of("peer_port = 6000\n[paths]\navoid_faulty_network = false"),
+                HasSubstr("has no effect"));
 }
 
 TEST_F(path_config_test, applies_both_keys_in_a_reload_but_not_the_port) {
-    const auto off = with("");
-    const auto on = with(std::string(avoid) + "max_on_ring_s = 60");
+    const auto off = with("[paths]\navoid_faulty_network = false");
+    const auto on = with(std::string(avoid) + "services = 'close'");
     for (const auto* const fresh : {&on, &off}) {
         const auto change = take_nodes(fresh == &on ? off : on, *fresh);
         EXPECT_EQ(change.needs_restart, "");
         EXPECT_EQ(change.config.paths.tapped, fresh->paths.tapped);
-        EXPECT_EQ(change.config.paths.rules.on_ring_most, fresh->paths.rules.on_ring_most);
+        EXPECT_EQ(change.config.paths.rules.services, fresh->paths.rules.services);
         EXPECT_EQ(change.config.peers.paths, fresh->peers.paths);
     }
     EXPECT_THAT(take_nodes(off, with(std::string("peer_port = 6000\n") + avoid)).needs_restart,

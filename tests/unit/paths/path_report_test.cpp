@@ -134,7 +134,6 @@ TEST_F(path_report_test, names_each_cause_and_the_node_that_found_it) {
     EXPECT_EQ(shown().cause, "unsteady");
     EXPECT_THAT(on_standing_back(stand_back::unsteady, true), HasSubstr("node 2 saw it stall"));
     EXPECT_THAT(on_standing_back(stand_back::partial, true), HasSubstr("that node 2 reaches"));
-    EXPECT_THAT(on_standing_back(stand_back::time_limit, false), HasSubstr("this node is cut off"));
     EXPECT_THAT(on_standing_back(stand_back::time_limit, true), HasSubstr("node 2 is cut off"));
     EXPECT_EQ(shown().cause, "time_limit");
 }
@@ -152,14 +151,10 @@ TEST_F(path_report_test, leaves_a_close_for_lack_of_evidence_to_the_episodes) {
     EXPECT_EQ(shown().changes, 2U);
 }
 
-TEST(evidence_text, says_that_services_avoid_a_node_only_where_a_manager_acts) {
-    path_decision decision;
-    decision.blamed = {
-        .node_id = 1, .cause = shortfall::no_carrier, .roles = {{1, rules::node_role::cut_off}}};
-    EXPECT_EQ(evidence_text(decision, rules::manager_state::none, {{1, "n1"}}),
+TEST(evidence_text, names_the_node_only_with_its_fault) {
+    EXPECT_EQ(evidence_text({.node_id = 1, .cause = shortfall::no_carrier}, {{1, "n1"}}),
               "n1 has no carrier");
-    EXPECT_EQ(evidence_text(decision, rules::manager_state::pacemaker_busy, {{1, "n1"}}),
-              "n1 has no carrier; services avoid n1 until its network is steady");
+    EXPECT_EQ(evidence_text({.is_apart = true, .node_id = 1}, {{1, "n1"}}), "");
 }
 
 TEST_F(path_report_test, forgets_a_node_that_was_removed) {

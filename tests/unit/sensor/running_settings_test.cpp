@@ -51,7 +51,7 @@ TEST_F(running_settings, overrule_the_timers_of_the_file) {
                                 {"runtime.config.totem.consensus", "40000"},
                                 {"runtime.config.totem.interface.0.knet_ping_timeout", "50000"}},
                                "totem {\ntoken: 1000\n}\n");
-    EXPECT_EQ(config.paths.rules.cut_off_wait(), 70s);
+    EXPECT_EQ(config.paths.rules.token + config.paths.rules.consensus, 70s);
     EXPECT_EQ(config.paths.links[0].ping_timeout, 50s);
     EXPECT_EQ(config.peers.knet_delay, 50s);
 }

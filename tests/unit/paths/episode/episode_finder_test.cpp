@@ -72,8 +72,7 @@ class episode_finder_test : public testing::Test {
                               testing::Field(&sign::node, node_id));
     }
 
-    path_rules settings{
-        .node_id = 2, .token = 3s, .votes = {}, .on_ring_most = {}, .consensus = 4s};
+    path_rules settings{.node_id = 2, .token = 3s, .votes = {}, .consensus = 4s};
     path_input paths;
     path_decision decision;
     network_findings findings;

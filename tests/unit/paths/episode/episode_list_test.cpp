@@ -15,25 +15,25 @@ class episode_list_test : public testing::Test {
   protected:
     clock_reading clocks() const { return {now, now.count() + offset_ms}; }
     std::vector<control::episode> all() { return list.reply(clocks()).episodes; }
-    void pass(episode_time time, const standby_ends& returns_in_s = {}) {
+    void pass(episode_time time) {
         now += time;
-        list.step({}, returns_in_s, clocks());
+        list.step({}, clocks());
     }
     void have(episode_kind kind, episode_time length, episode_end end = episode_end::over,
               std::uint32_t node = 1) {
         sighting seen{{.kind = kind, .node = node, .since = now}, now};
-        list.step({&seen, 1}, {}, clocks());
+        list.step({&seen, 1}, clocks());
         seen.seen_at = now += length;
         seen.end = end;
-        list.step({&seen, 1}, {}, clocks());
+        list.step({&seen, 1}, clocks());
     }
     void tell(const control::episode& one) {
         list.take_request({{"episodes", json::array({control::as_json(one)})}}, clocks());
     }
-    control::episode standby(const std::string& id = "standby-1") const {
+    control::episode fencing(const std::string& id = "fencing-1") const {
         const std::int64_t began_ms = clocks().unix_ms;
         return {.id = id,
-                .kind = episode_kind::standby,
+                .kind = episode_kind::fencing,
                 .node = 1,
                 .began_ms = began_ms,
                 .last_began_ms = began_ms};
@@ -76,12 +76,12 @@ TEST_F(episode_list_test, never_continues_the_loss_of_a_node) {
 }
 
 TEST_F(episode_list_test, drops_the_oldest_that_has_ended) {
-    tell(standby());
+    tell(fencing());
     for (std::uint32_t node = 1; node <= 1000; ++node) {
         have(episode_kind::node_lost, 1ms, episode_end::over, node);
     }
     ASSERT_THAT(all(), SizeIs(episode_list::episodes_most));
-    EXPECT_EQ(all().front().id, "standby-1");
+    EXPECT_EQ(all().front().id, "fencing-1");
     EXPECT_EQ(all().back().node, 1000U);
 }
 
@@ -97,17 +97,15 @@ TEST_F(episode_list_test, follows_a_step_of_the_clock_but_not_its_jitter) {
 }
 
 TEST_F(episode_list_test, keeps_what_the_unit_repeats_and_ends_what_it_does_not) {
-    const control::episode told = standby();
+    const control::episode told = fencing();
     tell(told);
     EXPECT_THAT(all(), testing::ElementsAre(told));
-    pass(0s, {{1, 30}});
     const std::string generation = list.generation();
-    for (std::uint16_t left_s = 28; left_s >= 10; left_s -= 2) {
-        pass(2s, {{1, left_s}});
+    for (int round = 0; round < 10; ++round) {
+        pass(2s);
         tell(told);
     }
     EXPECT_EQ(list.generation(), generation);
-    EXPECT_EQ(all()[0].ends_at_ms, told.began_ms + 30'000);
     pass(episode_list::untold_most);
     EXPECT_EQ(all()[0].end, episode_end::unknown);
     EXPECT_EQ(all()[0].ended_ms, told.began_ms + 20'000);
@@ -117,9 +115,9 @@ TEST_F(episode_list_test, bounds_what_it_is_told) {
     have(episode_kind::links_down, 2s);
     for (const std::string& id :
          {std::string(), std::string(65, 'x'), std::string("a\x1b"), all()[0].id}) {
-        tell(standby(id));
+        tell(fencing(id));
     }
-    control::episode odd = standby();
+    control::episode odd = fencing();
     odd.kind = episode_kind::nic_failed;
     tell(odd);
     for (const json& request : {json(), json::array({1}), json{{"episodes", 7}}}) {
@@ -128,16 +126,16 @@ TEST_F(episode_list_test, bounds_what_it_is_told) {
     ASSERT_THAT(all(), SizeIs(1));
     EXPECT_EQ(all()[0].kind, episode_kind::links_down);
 
-    odd = standby();
+    odd = fencing();
     odd.detail = "\x1b" + std::string(1000, 'x');
     odd.others.resize(500);
     odd.began_ms = odd.last_began_ms = INT64_MIN;
-    odd.deadline_at_ms = INT64_MAX;
+    odd.ends_at_ms = INT64_MAX;
     tell(odd);
     EXPECT_EQ(all()[1].detail, "?" + std::string(episode_list::text_bytes_most - 1, 'x'));
     EXPECT_THAT(all()[1].others, SizeIs(episode_list::others_most));
     for (int count = 0; count < 100; ++count) {
-        tell(standby("standby-" + std::to_string(count)));
+        tell(fencing("fencing-" + std::to_string(count)));
     }
     EXPECT_THAT(all(), SizeIs(1 + episode_list::told_most));
 }

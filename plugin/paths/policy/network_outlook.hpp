@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// All that diskhbd tells the unit beside Pacemaker. Plain values.
+#pragma once
+
+namespace diskhb::rules {
+
+struct network_outlook {
+    bool is_cut_off = false;
+    unsigned nodes_on_ring = 0;  // for so many nodes, the ring replaces the network now
+
+    bool operator==(const network_outlook&) const = default;
+};
+
+}  // namespace diskhb::rules
