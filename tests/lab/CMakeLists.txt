@@ -353,7 +353,9 @@ add_lab_test(STREAMS 900 ../situations relay hanging standby kill-corosync-passi
 add_lab_test(STREAMS 900 ../situations own-cable nm-switch cable-returns token mesh-shutdown OPTIONS --busy
     --new-controls)
 add_lab_test(ALONE 9000 ../situations IN soak)
+add_lab_test(ALONE 14400 ../situations AS release OPTIONS --release IN soak)
 add_lab_test(WAITS 60 situations/test_judgement.py IN law harness)
+add_lab_test(WAITS 60 situations/test_lines.py IN law harness)
 add_lab_test(WAITS 60 situations/test_story_judgement.py IN law harness)
 
 # The table of half-broken networks, and random stories: four short seeds (the even ones as installed), and new ones.
