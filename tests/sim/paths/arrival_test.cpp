@@ -143,9 +143,13 @@ TEST(arrival, raises_no_alarm_for_a_boot_with_a_network) {
     split_world world(3);
     world.boot(1);
     world.run(4s);
-    world.network = graph::whole(3);
-    world.run(60s);
     EXPECT_EQ(world.changes(), 0U);
+    world.network = graph::whole(3);
+    world.run(ringd::path_policy::views_agree);  // for so long, no episode begins
+    EXPECT_FALSE(world.stands_back(1, 2) || world.stands_back(1, 3));
+    const unsigned changes = world.changes();
+    world.run(60s);
+    EXPECT_EQ(world.changes(), changes);
 }
 
 }  // namespace
