@@ -8,7 +8,7 @@ WITHOUT_KEY = "sed -i '/^services/d' /etc/diskhb/diskhb.toml; systemctl restart 
 
 
 def await_rule(node, rule):
-    wait_until(lambda: (node.daemon_status()["paths"].get("services") or {}).get("rule") == rule, 10, f"the rule {rule!r} on {node.name}")
+    wait_until(lambda: node.daemon_status().get("paths", {}).get("services", {}).get("rule") == rule, 10, f"the rule {rule!r} on {node.name}")
 
 
 def body(lab, report):
@@ -19,7 +19,7 @@ def body(lab, report):
         wait_status(node, "^protected", 60)
 
     report.step("diskhbd starts before Pacemaker")
-    active, passive = lab.active(), lab.passive()
+    passive = lab.passive()
     passive.end_process("pacemakerd", timeout_s=120)
     passive.run(["systemctl", "restart", "diskhbd"])
     await_rule(passive, "close")
@@ -30,6 +30,8 @@ def body(lab, report):
     wait_until(lab.pacemaker.all_online, 60, "all nodes", 0.5)
 
     report.step("the cable of the active node is pulled")
+    lab.pacemaker.wait_idle()
+    active = lab.active()
     lab.cut(active.name)
     wait_until(lambda: lab.active() is not active and lab.is_served(), 60, "a failover", 0.5)
     report.check_law(lab.fenced == [active.name], f"fenced: {lab.fenced}")

@@ -68,13 +68,14 @@ TEST_F(running_settings, leave_the_keys_of_diskhb_and_the_ports) {
 }
 
 TEST_F(running_settings, add_and_remove_a_quorum_device) {
-    const auto paths = follow({{"quorum.device.model", "net"},
-                               {"quorum.device.net.host", "192.0.2.9"},
-                               {"quorum.device.net.tie_breaker", "highest"}})
-                           .paths;
+    const auto paths =
+        follow({{"quorum.device.model", "net"}, {"quorum.device.net.host", "192.0.2.9"}}).paths;
     EXPECT_EQ(paths.rules.arbiter, quorum_arbiter::qdevice);
-    EXPECT_EQ(paths.rules.tie_winner, 2U);
     EXPECT_EQ(paths.qnetd, net::parse_ip_address("192.0.2.9"));
+    EXPECT_EQ(
+        follow({{"quorum.auto_tie_breaker", "1"}, {"quorum.auto_tie_breaker_node", "highest"}})
+            .paths.rules.tie_winner,
+        2U);
     EXPECT_EQ(follow({{"quorum.device.model", "disk"}}).paths.rules.arbiter, quorum_arbiter::disk);
     EXPECT_EQ(follow({}, "quorum {\ndevice {\nmodel: disk\n}\n}\n").paths.rules.arbiter,
               quorum_arbiter::none);
