@@ -8,6 +8,7 @@
 
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/host/programs.hpp"
+#include "plugin/host/state_file.hpp"
 #include "plugin/host/units.hpp"
 #include "plugin/pacemaker/facts/pacemaker_answer.hpp"
 #include "plugin/pacemaker/findings/cib.hpp"
@@ -58,8 +59,10 @@ std::vector<setup_action> clean_node(const plan_facts& input) {
     std::ranges::move(network_cleanup(input, input.host.interfaces), std::back_inserter(actions));
     actions.push_back({{"rm", "-f", daemon::maintenance_path, input.conf.path + with_suffix,
                         input.conf.path + before_suffix}});
+    // What diskhbd has learnt about this cluster does not hold for the next.
+    actions.push_back({{"rm", "-f", std::string(state_folder) + "/manager"}});
     for (const unsigned link : input.config.links()) {
-        actions.push_back({{"rm", "-f", daemon::seal_record_path(link)}});
+        actions.back().command.push_back(daemon::seal_record_path(link));
     }
     actions.push_back(retire_plan(input));
     // Otherwise a later set-up would seal with it, although the authkey may have been revoked.

@@ -130,7 +130,7 @@ TEST(peers_default, is_no_reason_to_refuse_a_file) {
               "");
     const auto conf = replaced(two_links, "linknumber: 1", "linknumber: 1\nmcastport: 5404");
     EXPECT_EQ(parse(one + "[seal]\nrequired = true\n", conf).peers.port, 5403);
-    EXPECT_EQ(error_of(one, conf), "");
+    EXPECT_EQ(error_of(one, conf), "no error");
 }
 
 TEST(config, fills_in_everything_from_corosync_conf) {
