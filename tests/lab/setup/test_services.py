@@ -44,9 +44,10 @@ def repair(lab, report, pacemaker):
     first, second, third = lab.nodes
     report.check("Nothing was changed" in said(report, first, "setup", "--apply"), "a repair has changed something")
     second.run(["rm", TOML])
+    said(report, second, "setup", "--local", "--apply")
     edit(third, "/^services/d")
-    for node in (second, third):
-        said(report, node, "setup", "--local", "--apply")
+    wait_until(lambda: rules_of(third) == ([], "close") and status_of(third).startswith("protected"), 60, "protection without the key", 1)
+    said(report, third, "setup", "--local", "--apply")
     expect(lab, report, "close", "the repair of a lost file and a lost key")
     report.check(not pacemaker.where("diskhb-ring"), "a repair has created the declined agents")
     for node in lab.nodes:
@@ -61,7 +62,7 @@ def idle_keys(lab, report):
     edit(first, 's/^services.*/services = "auto"\\nstop_deadline_s = 120/')
     edit(second, 's/^services.*/services = "move"\\ncut_off_after_s = 3/')
     edit(third, "s/^services.*/max_on_ring_s = 60/")
-    report.check("note: stop_deadline_s has no effect" in said(report, first, "check", "-v"), "an idle key is ignored in silence")
+    report.check("note stop_deadline_s has no effect" in said(report, first, "check", "-v"), "an idle key is ignored in silence")
     report.check(status_of(first).startswith("protected"), "idle keys lower the level")
     said(report, second, "setup", "--apply")
     expect(lab, report, "close", "the repair of the files of 0.6.0")

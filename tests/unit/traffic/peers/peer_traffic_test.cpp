@@ -53,7 +53,7 @@ std::vector<std::string> pairs(const daemon_config& config) {
 }
 
 TEST(peer_config_test, covers_all_links_but_the_rings_and_the_listed_addresses) {
-    EXPECT_THAT(pairs(parse("")), IsEmpty());
+    EXPECT_THAT(pairs(parse("[paths]\navoid_faulty_network = false")), IsEmpty());
     EXPECT_EQ(pairs(parse("peers = true\npeer_addresses = { 1 = ['fd00::1'], 2 = ['fd00::2'] }")),
               pairs(parse("peers = true")));
     EXPECT_THAT(pairs(parse("peers = true\npeer_addresses = { 1 = ['10.8.0.1'], 3 = ['10.8.0.3'], "
