@@ -57,8 +57,6 @@ inline constexpr const char* network_is_back = "e01685d5b70f45c8b215046cdd97ddbd
 // What diskhb does to a node.
 inline constexpr const char* ring_closed = "c39011c4c1f8425e9d87428d7f6d517c";
 inline constexpr const char* ring_opened = "db2384ce4b564edbb369fc1023eb87ea";
-inline constexpr const char* standby_begins = "3c7f129c9f514e79b3f72934590c25f8";
-inline constexpr const char* standby_ends = "2235387ef5a649d6a384dc7e95b83525";
 inline constexpr const char* fencing_requested = "ab946a53b542417fa716a5595cf99a3f";
 inline constexpr const char* node_fenced = "9652137ea7e249bbb3fcc8176da38de6";
 inline constexpr const char* fencing_failed = "10e011ec8a4c428888606207f0937227";
