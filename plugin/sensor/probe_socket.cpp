@@ -131,14 +131,15 @@ bool probe_socket::receive() {
         return false;
     }
     const auto probe = parse_peer_probe(std::span(buffer).first(static_cast<std::size_t>(size)));
-    if (probe && (probe->is_reply ? probe->source : probe->target) == own_ &&
-        (probe->tests_firewalls() || sender == other_end(*probe))) {
-        probe_arrival arrival{*probe, {}, waited_in_socket(message)};
-        if (size == std::ssize(buffer)) {
-            arrival.trailer = {load<std::uint32_t>(buffer, peer_probe_bytes),
-                               load<std::uint32_t>(buffer, peer_probe_bytes + 4)};
-        }
-        on_probe_(arrival);
+    if (!probe || (probe->is_reply ? probe->source : probe->target) != own_) {
+        return true;
+    }
+    // Only a firewall test has no trailer. A reply to a shorter probe would amplify it.
+    if (probe->tests_firewalls() || (size == std::ssize(buffer) && sender == other_end(*probe))) {
+        on_probe_({*probe,
+                   {load<std::uint32_t>(buffer, peer_probe_bytes),
+                    load<std::uint32_t>(buffer, peer_probe_bytes + 4)},
+                   waited_in_socket(message)});
     }
     return true;
 }

@@ -7,23 +7,11 @@
 #include <functional>
 #include <memory>
 
-#include "plugin/sensor/peer_probe.hpp"
+#include "plugin/sensor/probe_rounds.hpp"
 
 namespace diskhb::ringd {
 
-// What follows a probe in a datagram: two numbers of 4 bytes, little-endian, then zeros. Zero in
-// probes; missing in the datagrams of version 0.1.0.
-struct probe_trailer {
-    std::uint32_t held_us = 0;  // from the arrival of the probe until its reply was sent
-    std::uint32_t life = 0;     // differs after each start of the answering diskhbd
-};
 inline constexpr std::size_t probe_datagram_bytes = peer_probe_bytes + 8;
-
-struct probe_arrival {
-    peer_probe probe;
-    std::optional<probe_trailer> trailer;
-    std::chrono::nanoseconds waited{0};  // in the socket
-};
 
 // A pending read keeps the object alive, so close() must be called.
 class probe_socket : public std::enable_shared_from_this<probe_socket> {

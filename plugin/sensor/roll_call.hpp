@@ -8,7 +8,7 @@
 #include "plugin/net/host_listener.hpp"
 #include "plugin/net/network_use.hpp"
 #include "plugin/sensor/host_signs.hpp"
-#include "plugin/sensor/network_watch.hpp"
+#include "plugin/sensor/probe_rounds.hpp"
 #include "plugin/sensor/question.hpp"
 
 namespace diskhb::ringd {

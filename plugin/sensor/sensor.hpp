@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The only part of diskhbd that looks at the network: it reads the kernel's tables, asks the
-// witnesses, and publishes the snapshot (doc/design/path-choice.md, "The sensor"). step() and
-// take_relay() are for the main thread; the other functions are thread-safe.
+// The only part of diskhbd that looks at the network: it reads the kernel's tables and asks the
+// witnesses as sensor_core says, and publishes the snapshot (doc/design/path-choice.md, "The
+// sensor"). step() and take_relay() are for the main thread; the other functions are thread-safe.
 #pragma once
 
-#include <bitset>
 #include <mutex>
 
-#include "plugin/config/ring_config.hpp"
 #include "plugin/net/neighbour_socket.hpp"
 #include "plugin/net/ping_socket.hpp"
 #include "plugin/sensor/forwarding_watch.hpp"
 #include "plugin/sensor/host_reader.hpp"
 #include "plugin/sensor/roll_call.hpp"
-#include "plugin/sensor/snapshot.hpp"
+#include "plugin/sensor/sensor_core.hpp"
 
 namespace diskhb::ringd {
 
@@ -36,24 +34,12 @@ class sensor {
     snapshot latest() const;
 
   private:
-    struct traffic {
-        std::uint32_t moved_bytes = 0;
-        std::bitset<6> busy;  // in the last steps
-    };
-
+    kernel_lookups lookups();
     bool has_news();
-    bool is_reading_due(const snapshot& last);
-    net::link_addresses own_links(const peer_states& peers) const;
-    void read_host(bool is_due, std::span<const answer> answers);
-    void take_tables();
-    void find_ways();
-    way_out way_by_gateway(const route_config& route);
+    host_reading read_host(bool is_due);
     std::vector<answer> answers();
-    relay_input sense_relay();
-    void ask(const question& one);
-    void ask_through_relay(const question& one);
-    void measure_traffic(std::vector<network_facts>& networks);
-    bool has_detours() const noexcept { return config_.peers.relays || !config_.routes.empty(); }
+    std::vector<answer> relayed_answers();
+    void ask(const outgoing_question& one);
 
     const daemon_config& config_;
     net::netlink& kernel_;
@@ -66,14 +52,9 @@ class sensor {
     std::map<net::ip_family, net::ping_socket> relay_pings_;  // only while a NIC is relayed
     forwarding_watch forwarding_;
     std::set<int> with_bound_servers_;
-    net::link_addresses links_;
-    own_states own_;
-    host_sensor host_;
+    sensor_core core_;
     roll_call roll_call_;
-    question_list questions_;
-    std::map<int, traffic> traffic_;
-    std::size_t doubts_ = 0;
-    unsigned steps_ = 0;
+    std::map<net::ip_address, host_signs> signs_;
 
     mutable std::mutex mutex_;  // guards latest_
     snapshot latest_;

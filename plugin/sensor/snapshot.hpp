@@ -7,8 +7,8 @@
 #include "plugin/sensor/host_sensor.hpp"
 #include "plugin/sensor/host_signs.hpp"
 #include "plugin/sensor/link_monitor.hpp"
-#include "plugin/sensor/network_watch.hpp"
 #include "plugin/sensor/port_policy.hpp"
+#include "plugin/sensor/probe_rounds.hpp"
 
 namespace diskhb::ringd {
 
