@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Gives the packet_tap its orders, and lets a flow_judge judge each address by what the tap has
-// seen. Not thread-safe.
+// Gives the packet_tap the orders of a flow_review for each address, and gives that what the tap
+// has seen. Not thread-safe.
 #pragma once
 
+#include "plugin/paths/flow_review.hpp"
 #include "plugin/paths/tap/packet_tap.hpp"
-#include "plugin/sensor/network_watch.hpp"
 
 namespace diskhb::ringd {
 
@@ -34,11 +34,11 @@ class flow_watch {
 
   private:
     struct judged {
-        flow_judge judge;
+        flow_review review;
         std::uint32_t interface = 0;
         std::string interface_name;
     };
-    void judge(judged& flow, const flow_order& order, bool is_up, network_finding& found);
+    static void name_interface(judged& flow, std::uint32_t index);
 
     std::vector<running_ring*> rings_;
     std::optional<packet_tap> tap_;  // from its first use on

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Runs the sensor's probes and path_policy: gives it what the rings and the snapshot show, and
-// applies its decision. It has its own thread, which waits for nothing, so a main loop that hangs
-// in the kernel holds up no decision. The public functions are for the main thread.
+// Reads the rings, Corosync and the snapshot for path_core, sends the probes, and applies and
+// reports what the core decides. It has its own thread, which waits for nothing, so a main loop
+// that hangs in the kernel holds up no decision. The public functions are for the main thread.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -10,7 +10,6 @@
 #include <thread>
 #include <vector>
 
-#include "plugin/host/network_record.hpp"
 #include "plugin/paths/episode/episode_finder.hpp"
 #include "plugin/paths/episode/episode_journal.hpp"
 #include "plugin/paths/episode/episode_service.hpp"
@@ -18,9 +17,11 @@
 #include "plugin/paths/link_muter.hpp"
 #include "plugin/paths/loss_report.hpp"
 #include "plugin/paths/manager_watch.hpp"
+#include "plugin/paths/path_core.hpp"
 #include "plugin/paths/path_report.hpp"
 #include "plugin/paths/replay/path_recorder.hpp"
 #include "plugin/ring/running_ring.hpp"
+#include "plugin/sensor/network_watch.hpp"
 #include "plugin/sensor/sensor.hpp"
 
 namespace diskhb::ringd {
@@ -60,32 +61,18 @@ class path_service {
 
   private:
     using nanoseconds = std::chrono::nanoseconds;
-    struct ring_state {
-        running_ring* ring = nullptr;
-        unsigned link = 0;
-        statistics engine{};
-        std::uint64_t packets = 0;  // that the host has sent into it
-        nanoseconds used_at{0};
-        nanoseconds wait{0};  // see mean_wait()
-    };
-
     void step();
-    void read_rings(nanoseconds now);
-    void choose_rings(const link_monitor::answer& answer, nanoseconds now);
-    const ring_state* ring_to(std::uint32_t node_id) const;
-    peer_sight sight_of(std::uint32_t node_id, const link_monitor::answer& answer,
-                        const network_findings& findings) const;
-    flow_facts facts_of(std::uint32_t node_id, unsigned link,
-                        const link_monitor::answer& answer) const;
-    rules::own_network network_of(const own_states& own, proxmox_state proxmox);
-    void apply(const path_decision& decision);
-    void keep_record(const path_input& input, nanoseconds now);
+    void read_rings();
+    void divert();
+    network_findings probe(bool is_drill);
+    flow_facts facts_of(std::uint32_t node_id, unsigned link) const;
+    void apply();
+    void keep_record(nanoseconds now);
     loss_sight loss_sight_of(std::uint32_t node_id, const link_monitor::answer& answer) const;
     std::vector<control::node_path_status> with_losses(const path_input& input,
                                                        const link_monitor::answer& answer);
     void tell(const path_input& input, const peer_states& peers, const own_states& own);
     void find_episodes(const path_input& input, const peer_states& peers, const own_states& own);
-    void name_partners(const link_monitor::answer& answer);
     // Those problems that degrade the cluster.
     std::vector<std::string> failures(const own_states& own) const;
     std::vector<std::string> problems(const path_input& input, const link_monitor::answer& answer,
@@ -96,29 +83,23 @@ class path_service {
     spdlog::logger& log_;
     boost::asio::io_context loop_;
     link_monitor corosync_;
-    link_set ring_links_ = 0;
     manager_watch manager_;
 
     // Used only by the thread.
-    std::vector<ring_state> rings_;
-    std::map<std::uint32_t, std::optional<unsigned>> chosen_;  // the link of a ring, by node id
-    path_config loaded_;
-    path_config config_;  // the same, with all nodes of Corosync
+    std::vector<running_ring*> rings_;
+    std::vector<ring_reading> readings_;  // in the same order
+    path_core core_{readings_};
+    const path_config& config_ = core_.config();
+    const path_decision& decision_ = core_.outcome().decision;
     network_watch watch_;
     flow_watch flows_;
     link_muter muter_;
-    path_policy policy_;
     path_recorder recorder_{log_};
-    path_decision decision_;
     path_report words_;
     loss_report faults_;
     episode_finder finder_;
     episode_journal journal_;
     std::vector<std::uint32_t> members_;  // the last that this Corosync has named
-    unsigned steps_ = 0;
-    unsigned losses_ = 0;
-    unsigned uncarried_for_ = 0;  // steps
-    unsigned blind_for_ = 0;
     std::string socket_;
     daemon::network_record record_;
     nanoseconds renew_at_{0};
