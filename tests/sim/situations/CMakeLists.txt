@@ -1,0 +1,23 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# Simulates whole situations for tests/situations --simulate; see README.md.
+add_library(situation_models STATIC kernel.cpp knet.cpp manager.cpp outsiders.cpp quorum.cpp totem.cpp wiring.cpp)
+target_link_libraries(situation_models PUBLIC diskhb_net)
+use_headers(diskhb_library_headers situation_models)
+
+add_library(situation_world STATIC daemon.cpp daemon_traffic.cpp set_up.cpp world.cpp)
+target_link_libraries(situation_world PUBLIC situation_models diskhb_paths diskhb_traffic_policy)
+
+add_library(situation_protocol STATIC protocol.cpp)
+target_link_libraries(situation_protocol PUBLIC situation_world)
+add_executable(situation_sim main.cpp)
+target_link_libraries(situation_sim PRIVATE situation_protocol CLI11::CLI11)
+optimize_less(-O1 situation_world)
+optimize_less(-Og situation_protocol situation_sim)
+use_headers(diskhb_plugin_headers situation_world situation_protocol)
+
+add_executable(situation_tests situation_test.cpp)
+target_link_libraries(situation_tests PRIVATE situation_protocol GTest::gtest_main)
+optimize_less(-Og situation_tests)
+add_test(NAME situation_tests COMMAND situation_tests --gtest_brief=1)
+set_tests_properties(situation_tests PROPERTIES ${DISKHB_COMPUTES} LABELS sim TIMEOUT 600)
+quick_tests(situation_tests)
