@@ -203,7 +203,7 @@ TEST_F(control_server_test, lets_a_bounded_number_of_clients_wait_for_episodes) 
     EXPECT_THAT(hear(asker), HasSubstr("16 clients wait for episodes already"));
 
     const sighting seen{{.kind = episode_kind::links_down, .since = read_clocks().steady}};
-    episodes.step({&seen, 1}, {}, read_clocks());
+    episodes.step({&seen, 1}, read_clocks());
     for (const int client : waiters) {
         EXPECT_THAT(hear(client), HasSubstr("links_down"));
         close(client);
