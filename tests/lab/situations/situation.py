@@ -244,12 +244,17 @@ class Situation:
     def is_respawn_a_race(self):
         return self.fault == "kill" and self.daemon in RACING and self.respawn == "by-chance"
 
+    def _unserved_until_s(self, node):
+        """When the clients reach a node again; 0 if that is before a race to fence can begin."""
+        harmless = ("peer", *FILTERS * (self.drops in ("udp", "corosync")))
+        ends_s = [each.at_s + each.seconds + (each.kind in BY_PORT) * (PORTS_APART_S + self.late * (node == 1)) for each in self.faults
+                  if (each.node == node or each.kind in OF_A_SWITCH) and (each.kind == "pause" or self.hits(each, self.serves_on) and each.kind not in harmless)]
+        return max((each for each in ends_s if each >= self.detection_s), default=0)
+
     @cached_property
     def right_winner(self):
         """Of a race to fence: the node that can serve first, or else the one that has the services."""
-        harmless = ("peer", "switch", "switch-hangs", *FILTERS * (self.drops in ("udp", "corosync")))
-        cuts_clients = any(fault.node == 1 and (fault.kind == "pause" or self.hits(fault, self.serves_on) and fault.kind not in harmless) for fault in self.faults)
-        return "n2" if cuts_clients else "n1"
+        return "n2" if self._unserved_until_s(2) < self._unserved_until_s(1) else "n1"
 
     @property
     def is_race_by_chance(self):

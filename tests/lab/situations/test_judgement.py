@@ -163,7 +163,8 @@ class Rules(Judging):
 
     def test_the_device_favours_the_node_that_serves_the_clients(self):
         for line, favourite in (("", "n2"), ("node=passive", "n1"), ("networks=own on=cluster", "n1"), ("fault=peer", "n1"), ("winner=wrong", "n1"),
-                                ("winner=first", None), ("fault=silent drops=udp", "n1"),
+                                ("winner=first", None), ("fault=silent drops=udp", "n1"), ("fault=switch", "n1"), ("fault=switch-late", "n2"),
+                                ("seconds=12 then=cable then-node=passive", "n1"), ("seconds=4 then=peer", "n1"),
                                 ("fault=pause", "n2"), ("networks=own on=cluster server=bare", "n2"), ("networks=own nics=trunk", "n2"),
                                 ("networks=two-links then=silent then-on=cluster", "n2"),
                                 ("networks=own", None), ("stonith=delayed", None), ("cluster=tie-breaker", None), ("nodes=3", None)):
