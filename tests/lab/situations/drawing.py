@@ -33,6 +33,7 @@ ROOMS_SHARE, SECOND_SHARE, WRONG_WINNER_SHARE = 0.35, 0.35, 0.1
 SECONDS = (4, 12, 25, 25, 45)
 # A router's takeover by VRRP or HSRP, and a failover of a storage path.
 BRIEF_SECONDS = (2.4, 3.6, 10, 25)
+BOOT_S = 10
 AFTER = (0, 0, 0, 1, 3, 10, 20)
 
 
@@ -56,7 +57,7 @@ def _fault(dice, layout, kinds):
     on = "clients" if kind in OF_A_HOST + OF_THE_VOLUME else (layout.default_route or "clients") if kind == "router" else dice.choice(networks)
     near_a_timer = dice.choice((0.5 * layout.token_s, layout.token_s, layout.detection_s)) + dice.uniform(-0.4, 0.4)
     seconds = dice.choice(BRIEF_SECONDS if kind in ("router", "stall") else (*SECONDS, tenths(near_a_timer)))
-    return kind, on, dice.choice(("active", "active", "passive")), seconds
+    return kind, on, dice.choice(("active", "active", "passive")), max(seconds, BOOT_S * (kind in ("shutdown", "death")))
 
 
 def draw(seed):

@@ -5,7 +5,7 @@ import enum
 import math
 from dataclasses import dataclass, replace
 
-from outcome import Phase, Run, is_protected
+from outcome import DEAD, Phase, Run, is_protected
 from situation import DATABASES, FENCE_DELAY_S, OF_A_SWITCH, WORK, other_of_two
 
 # The one bound. It follows from no wait of the product, and no line has another.
@@ -92,7 +92,9 @@ def _moves(ours, control, bound_s, needed):
 def _fencings(ours, control, right_winner):
     """Where the control has fenced the right winner of a race, the other node may be fenced in its place."""
     there = [other_of_two(right_winner), *control.fenced[1:]] if right_winner and control.loser() == right_winner != ours.loser() else control.fenced
-    if collections.Counter(ours.fenced) - collections.Counter(there):
+    surplus = collections.Counter(ours.fenced) - collections.Counter(there)
+    # A node that has died before its fencing has no name, and stands for any.
+    if surplus.keys() - {DEAD} or len(ours.fenced) > len(there):
         yield Finding(Harm.FENCING, f"fenced: {', '.join(ours.fenced)}; in the control: {', '.join(control.fenced) or 'nobody'}")
 
 
@@ -137,7 +139,7 @@ def _next_failover(situation, ours, control):
         return ()  # a node is off, and the fault's findings say whether it may be
     if not control.failover.outages:
         # The control has no node left to which it could fail over. So any time is better, but the failover must succeed.
-        sound = Phase(ours.failover.outages, fenced=["the dead node"], lost_rows=control.fault.lost_rows)
+        sound = Phase(ours.failover.outages, fenced=[DEAD], lost_rows=control.fault.lost_rows)
         # The lab leaves the dead node of a database off, and lists that last. Any other entry is a ban or a failed stop.
         stuck = ours.failover.stuck[:-1] if situation.services in DATABASES else ours.failover.stuck
         return harms(replace(ours.failover, stuck=stuck), sound, math.inf, needed_moves=1)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Reads known_failures.toml of this folder, whose head explains it: the breaches that the product is known to commit."""
 import pathlib
+import re
 import tomllib
 from dataclasses import dataclass
 
@@ -9,6 +10,8 @@ from situation import Situation, parse, value_of
 
 PATH = pathlib.Path(__file__).with_name("known_failures.toml")
 MEMBERS = {"name": str, "cause": str, "example": str, "when": list, "harms": dict}
+TESTS = {"=": lambda value, among: value in among, "!=": lambda value, among: value not in among,
+         "<": lambda value, among: value < min(among), ">": lambda value, among: value > max(among)}
 
 
 @dataclass(frozen=True)
@@ -16,13 +19,13 @@ class Entry:
     name: str
     cause: str
     example: Situation
-    when: tuple  # of patterns. Each has (member, values, whether it must be among them)
+    when: tuple  # of patterns. Each has (member, sign, values)
     harms: dict  # by Harm: its largest size
 
     def covers(self, situation, finding):
         if finding.size > self.harms.get(finding.harm, -1):
             return False
-        return any(all((words[key] in values) == is_among for key, values, is_among in pattern) for words in _readings(situation) for pattern in self.when)
+        return any(all(TESTS[sign](words[key], values) for key, sign, values in pattern) for words in _readings(situation) for pattern in self.when)
 
 
 def _readings(situation):
@@ -34,9 +37,11 @@ def _readings(situation):
 
 
 def _condition(word):
-    key, _, values = word.partition("=")
-    members, values = zip(*(value_of(f"{key.removesuffix('!')}={each}") for each in values.split(",")))
-    return members[0], frozenset(values), not key.endswith("!")
+    key, sign, values = re.fullmatch(r"([\w-]*)(!=|[=<>]?)(.*)", word).groups()
+    members, values = zip(*(value_of(f"{key}={each}") for each in values.split(",")))
+    if sign not in TESTS or sign in "<>" and isinstance(values[0], str):
+        raise ValueError(f"'{word}': write KEY=A,B or KEY!=A,B, or < or > before a number")
+    return members[0], sign, frozenset(values)
 
 
 def _entry(table):

@@ -3,6 +3,8 @@
 import math
 from dataclasses import dataclass, field
 
+DEAD = "the dead node"  # in `fenced`, one that was off already
+
 
 @dataclass(frozen=True)
 class Phase:

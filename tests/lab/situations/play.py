@@ -16,7 +16,7 @@ from crashes import crash, running_daemons
 from listener import Listener
 from measure import RESULT
 from observer import Observer
-from outcome import Phase, Run, is_protected
+from outcome import DEAD, Phase, Run, is_protected
 from records import Records, ask_for_priorities
 from resources import MONITOR_S
 from sandbox import LabError, wait_until
@@ -143,7 +143,7 @@ class Play:
                      for client, found in self.observer.outages(began, ended).items()},
             scattered_s=self.observer.scattered_s(began, ended),
             down=self.observer.unserved(),
-            fenced=[each.victim if each.was_running else "the dead node" for each in fencings],
+            fenced=[each.victim if each.was_running else DEAD for each in fencings],
             asked_s={name: round(at - began_at, 2) for each in fencings[:1] if each.was_running for name, at in each.asked_at.items()},
             parted_s={node.name: at_s for node in self.lab.nodes if (at_s := self.lab.parted_s(node, began_at)) is not None},
             places={service: each[places[service] - 1:] for service, each in self.observer.places.items()},

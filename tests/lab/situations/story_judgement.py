@@ -2,6 +2,7 @@
 """Whether the status and the history tell what the lab has done. README.md states the rules."""
 import re
 
+from outcome import DEAD
 from situation import ONLY_DISKHB, PLANNED, WORK
 
 # So long may diskhb take to find a fault. It must see many packets to find a loss, and a carrier tells at once.
@@ -101,7 +102,7 @@ def _after_repair(situation, ours, history, control):
         yield f"has {len(outages)} outages instead of {most}: " + "; ".join(each["summary"] for each in outages)
         return
     for outage in outages:
-        fenced = [name.replace("the dead node", _victim(situation)) for name in ours.fault.fenced]
+        fenced = [name.replace(DEAD, _victim(situation)) for name in ours.fault.fenced]
         yield from _outage(situation, ours.story, outage, fenced, control)
         if outage["ended_ms"] is None and ours.status_after.startswith("protected"):
             yield "has an outage that lasts, although the cluster is protected"

@@ -118,8 +118,9 @@ class Rules(Judging):
             self.assert_breach("web moves", moved, Run(control, NEXT))
 
     def test_another_node_or_a_second_time_is_a_wrong_fencing(self):
-        for fenced in (["n2"], ["n1", "n1"]):
+        for fenced in (["n2"], ["n1", "n1"], ["n1", "the dead node"]):
             self.assert_breach("fenced", changed(FAILS_OVER, fenced=fenced), FAILS_OVER)
+        self.assertIs(self.verdict(changed(FAILS_OVER, fenced=["the dead node"]), FAILS_OVER), Verdict.SAME)
 
     def test_the_next_failover_gets_no_time_for_stops(self):
         self.assert_breach("next failover", replace(FAILS_OVER, failover=replace(NEXT, outages={CLIENT: [(0, 17)]})), FAILS_OVER, line="services=slow")
@@ -354,7 +355,7 @@ class ExitCode(unittest.TestCase):
 class KnownFailures(unittest.TestCase):
     ENTRY = """[[failure]]
         name = "slow"
-        when = ["fault=cable,silent on=clients nodes!=3"]
+        when = ["fault=cable,silent on=clients nodes!=3 seconds>9 seconds<30"]
         harms = { late = 6 }
         example = "fault=cable"
         cause = "It waits."
@@ -368,7 +369,7 @@ class KnownFailures(unittest.TestCase):
     def test_an_entry_covers_only_its_lines(self):
         for line in ("", "fault=silent nodes=4", "networks=own fault=flap on=cluster then=cable"):
             self.assertEqual(self.split(later_by(6), line), (["slow"], []), line)
-        for line in ("fault=flap", "nodes=3", "networks=own on=cluster", "networks=own on=cluster then=flap"):
+        for line in ("fault=flap", "nodes=3", "seconds=9", "seconds=30", "networks=own on=cluster", "networks=own on=cluster then=flap"):
             self.assertEqual(self.split(later_by(6), line), ([], [Harm.LATE]), line)
 
     def test_an_entry_covers_only_its_harms_and_their_sizes(self):
@@ -378,7 +379,8 @@ class KnownFailures(unittest.TestCase):
         self.assertEqual(self.split(replace(FAILS_OVER, failover=replace(NEXT, outages={CLIENT: [(0, 13)]}))), ([], [Harm.AROUND]))
 
     def test_a_wrong_entry_is_refused(self):
-        for right, wrong, cause in (("late", "slow", "not a valid Harm"), ("on=", "of=", "the keys are"), ("silent", "quiet", "fault is one of"),
+        for right, wrong, cause in (("late", "slow", "not a valid Harm"), ("on=", "of=", "the keys are"), ("on=", "on<", "before a number"),
+                                    ("silent", "quiet", "fault is one of"),
                                     ("fault=cable,silent ", "", "must name its faults"), ("cause", "why", "exactly"), ('"fault=cable"', '"nodes=9"', "2 to 8")):
             self.assertRaisesRegex(ValueError, f"entry 1: .*{cause}", known_harms.entries, self.ENTRY.replace(right, wrong))
 
