@@ -21,3 +21,9 @@ optimize_less(-Og situation_tests)
 add_test(NAME situation_tests COMMAND situation_tests --gtest_brief=1)
 set_tests_properties(situation_tests PROPERTIES ${DISKHB_COMPUTES} LABELS sim TIMEOUT 600)
 quick_tests(situation_tests)
+
+add_test(NAME situations.simulate
+    COMMAND ${PROJECT_SOURCE_DIR}/tests/situations --simulate --fixed --seed 1 --count 1000 --jobs 1)
+set_tests_properties(situations.simulate PROPERTIES ${DISKHB_COMPUTES} TIMEOUT 900 COST 100
+    ENVIRONMENT "DISKHB_BUILD=${PROJECT_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
+quick_tests(situations.simulate)

@@ -78,6 +78,7 @@ void manager::clear(unsigned victim, node_set told) {
 
 std::optional<unsigned> manager::step() {
     node_set online = 0;
+    bool has_failure = false;  // its news needs the token
     for (unsigned node = 0; node < at_.the.nodes; ++node) {
         if (!at_.runs(node) || !is_online(node)) {
             continue;
@@ -85,6 +86,7 @@ std::optional<unsigned> manager::step() {
         online |= only(node);
         for (std::size_t index = 0; index < at_.the.services.size(); ++index) {
             follow_action(node, index);
+            has_failure |= nodes_[node].services[index].state == run_state::failed;
         }
         follow_ping(node);
     }
@@ -92,7 +94,8 @@ std::optional<unsigned> manager::step() {
         const unsigned node = lowest(rest);
         const node_set partition = rings_.members(node) & online;
         if (lowest(partition) == node && rings_.delivers(node) && !votes_.is_syncing(node) &&
-            at_.now - rings_.formed_at(node) >= reaction) {
+            at_.now - rings_.formed_at(node) >= reaction &&
+            (!has_failure || rings_.passes_token(node))) {
             follow_partition(partition);
         }
         follow_orders(node);

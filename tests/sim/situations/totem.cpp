@@ -82,6 +82,17 @@ bool totem::delivers(unsigned node) const {
     return true;
 }
 
+bool totem::passes_token(unsigned node) const {
+    const unsigned first = lowest(members(node));
+    unsigned from = first;
+    for (node_set rest = members(node) & ~only(first); rest != 0; rest &= rest - 1) {
+        if (!links_.send(std::exchange(from, lowest(rest)), lowest(rest))) {
+            return false;
+        }
+    }
+    return from == first || links_.send(from, first);
+}
+
 void totem::follow_deadline(unsigned node) {
     processor& own = nodes_[node];
     if (at_.now < own.deadline) {

@@ -23,6 +23,8 @@ class totem {
     time formed_at(unsigned node) const { return nodes_[node].formed_at; }
     // Whether a message of this node would reach all of its members now.
     bool delivers(unsigned node) const;
+    // Whether the token would go round. An idle one shows a cut only at its next hop.
+    bool passes_token(unsigned node) const;
 
   private:
     enum class phase { off, gather, commit, operational };
