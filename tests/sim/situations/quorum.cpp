@@ -14,7 +14,7 @@ constexpr time qnetd_decision = 100ms;
 // See doc/design/timeouts.md: the brief take, and that of a lone survivor.
 constexpr time disk_lapse = 5500ms;
 constexpr time survivor_lapse = 30s;
-constexpr time disk_decision = 1500ms;
+constexpr time disk_decision = 1s;  // settle_ms; doc/design/performance.md has measured it
 constexpr time sync_timeout = 30s;
 
 }  // namespace
