@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "base/assert.hpp"
+
 namespace diskhb::situations {
 
 namespace {
@@ -47,6 +49,7 @@ void totem::stop(unsigned node, bool says_so) {
 
 void totem::step() {
     const unsigned nodes = at_.the.nodes;
+    DISKHB_ASSERT(nodes != 0);
     for (unsigned node = 0; node < nodes; ++node) {
         if (runs(node)) {
             follow_deadline(node);
