@@ -73,8 +73,7 @@ daemon_config with_settings(daemon_config config, const toml::table& root,
 }
 
 std::string timers_and_votes(const path_rules& rules) {
-    constexpr std::array devices = {"no quorum device", "a quorum disk", "a QDevice",
-                                    "a QDevice with heuristics"};
+    constexpr std::array devices = {"no quorum device", "a quorum disk", "a QDevice"};
     return fmt::format("token {} ms, consensus {} ms, {} votes of nodes, {}", rules.token.count(),
                        rules.consensus.count(), rules.all_votes(),
                        devices.at(static_cast<std::size_t>(rules.arbiter)));

@@ -73,7 +73,7 @@ TEST_F(running_settings, add_and_remove_a_quorum_device) {
     EXPECT_EQ(paths.rules.arbiter, quorum_arbiter::qdevice);
     EXPECT_EQ(paths.qnetd, net::parse_ip_address("192.0.2.9"));
     EXPECT_EQ(
-        follow({{"quorum.auto_tie_breaker", "1"}, {"quorum.auto_tie_breaker_node", "highest"}})
+        follow({{"runtime.votequorum.atb_type", "2"}, {"quorum.auto_tie_breaker_node", "highest"}})
             .paths.rules.tie_winner,
         2U);
     EXPECT_EQ(follow({{"quorum.device.model", "disk"}}).paths.rules.arbiter, quorum_arbiter::disk);
