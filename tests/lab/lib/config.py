@@ -138,6 +138,10 @@ def _lab_sections(realtime):
     ]
 
 
+# For `ring_options`, in a test of a cluster that stays on the ring although it has services.
+STAY = '[paths]\nservices = "stay"\n'
+
+
 def diskhb_toml(volume, extra="", quorum=""):
     """diskhb.toml of one node, with a ring on `volume` if that is not None.
 

@@ -8,6 +8,7 @@ import socket
 import threading
 import time
 
+import config
 import systemd
 from pacemaker import LOG, Pacemaker
 from sandbox import wait_until
@@ -161,4 +162,4 @@ def body(lab, report):
         part()
 
 
-run("pacemaker_attributes", body, nodes=2)
+run("pacemaker_attributes", body, nodes=2, ring_options=config.STAY)

@@ -19,6 +19,7 @@ import sys
 import time
 import xml.etree.ElementTree as xml
 
+import config
 from pacemaker import LOG, Pacemaker
 from sandbox import wait_until
 from scenario import detection_ms, run, settle
@@ -410,6 +411,6 @@ if __name__ == "__main__":
     if sys.argv[1:] == ["last-node"]:
         run("pacemaker_last_node", last_node, nodes=2, quorum={})
     elif sys.argv[1:] == ["drill"]:
-        run("pacemaker_drill", drills, nodes=3)
+        run("pacemaker_drill", drills, nodes=3, ring_options=config.STAY)
     else:
-        run("pacemaker", body, nodes=3, volume="nbd")
+        run("pacemaker", body, nodes=3, volume="nbd", ring_options=config.STAY)

@@ -8,6 +8,7 @@ import json
 import sys
 import time
 
+import config
 import peers
 from sandbox import wait_until
 from scenario import run, settle
@@ -131,4 +132,4 @@ def found(lab, report):
 
 
 WHAT, NODES = {"carried": (carried, 3), "found": (found, 2)}[sys.argv[1]]
-run(f"peers_addresses_{sys.argv[1]}", WHAT, nodes=NODES, ring_options=peers.peers_toml(NODES))
+run(f"peers_addresses_{sys.argv[1]}", WHAT, nodes=NODES, ring_options=peers.peers_toml(NODES) + config.STAY)

@@ -15,6 +15,7 @@ from sandbox import LabError, wait_until
 from tcp_stream import TcpStreams
 
 OWN = config.network_address(1)
+STAY = """sed -i -e '/^services/d' -e '/^\\[paths\\]/a services = "stay"' /etc/diskhb/diskhb.toml; systemctl reload diskhbd"""
 
 
 def output(host, *argv):
@@ -49,6 +50,12 @@ class RelayLab(DefaultFaultLab):
         for node in self.nodes if self.volume.can_lag else ():
             self.volume.set_delay(node, 1)
         return self
+
+    def set_up(self, say=print, options=()):
+        """The ring stays open, so that the tests also see a relay that keeps no service."""
+        super().set_up(say, options)
+        for node in self.nodes:
+            node.run(["sh", "-ec", STAY])
 
     def change(self, *options):
         """Types diskhb setup on each node, and returns what the last one says."""
