@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/volume/commands/capture_file.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <sys/utsname.h>
 
 #include <cerrno>
 #include <cstring>
 
+#include "base/owned_fd.hpp"
 #include "diskhb/error.hpp"
 #include "format/datagram_set.hpp"
 #include "plugin/host/file.hpp"
@@ -47,13 +50,25 @@ std::string time_of(std::uint64_t time_ns) {
     return fmt::format("{}.{:09}Z", text.substr(0, text.size() - 1), time_ns % 1'000'000'000);
 }
 
+// The packets of a sealed volume are written decrypted. Null after an error, with errno.
+std::FILE* open_privately(const std::string& path) {
+    owned_fd file(open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+    struct stat found {};
+    if (!file || fstat(file.get(), &found) != 0 ||
+        (S_ISREG(found.st_mode) &&
+         (fchmod(file.get(), 0600) != 0 || ftruncate(file.get(), 0) != 0))) {
+        return nullptr;
+    }
+    return fdopen(file.release(), "wb");
+}
+
 }  // namespace
 
 capture_file::capture_file(const std::string& path, const std::string& volume,
                            const std::string& cluster)
     : path_(path) {
     refuse_storage(path == "-" ? "/dev/stdout" : path);
-    file_ = path == "-" ? stdout : std::fopen(path.c_str(), "wbe");
+    file_ = path == "-" ? stdout : open_privately(path);
     if (file_ == nullptr) {
         fail(errno == EACCES || errno == EPERM ? exit_permission : exit_failed);
     }
