@@ -83,7 +83,7 @@ void tunnel::handle(std::span<const std::byte> packet) noexcept {
         count(counter_of(decision.fault));
         return;
     }
-    if (stands_back_from(decision.node_id) &&
+    if (stands_back_from(decision.node_id) && !keeps_link(decision.node_id, packet) &&
         (decision.type != packet_type::bulk || shuts_out(decision.node_id))) {
         count(tunnel_counter::dropped_standing_back);
         return;
@@ -141,7 +141,7 @@ void tunnel::deliver(std::uint32_t from, std::span<const std::byte> packet) noex
         }
         return;
     }
-    if (stands_back_from(from)) {
+    if (stands_back_from(from) && !keeps_link(from, packet)) {
         const auto parsed = net::parse_ip_packet(packet);
         if (shuts_out(from) || (parsed && net::classify(*parsed, knet_) != packet_type::bulk)) {
             count(tunnel_counter::refused_standing_back);

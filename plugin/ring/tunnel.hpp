@@ -86,6 +86,8 @@ class tunnel {
     // While set too, so are all other packets. One thread only.
     void shut_out(std::uint32_t node_id, bool is_so) noexcept { shut_out_.set(node_id, is_so); }
     bool shuts_out(std::uint32_t node_id) const noexcept { return shut_out_.contains(node_id); }
+    // While set, knet's pings pass nevertheless, so that its link is up when the ring opens again.
+    void keep_link_to(std::uint32_t node_id, bool is_so) noexcept { linked_.set(node_id, is_so); }
 
     // Sends knet's data for that node through `other`, which has started and is stopped before
     // either is destroyed; null ends that. Pings stay, since they test this ring. One thread only.
@@ -122,6 +124,9 @@ class tunnel {
     bool stands_back_from(std::uint32_t node_id) const noexcept {
         return standing_back_.contains(node_id);
     }
+    bool keeps_link(std::uint32_t node_id, std::span<const std::byte> packet) const noexcept {
+        return linked_.contains(node_id) && net::role_of(packet, knet_) == datagram_role::keepalive;
+    }
     void count(tunnel_counter which, std::uint64_t amount = 1) noexcept;
 
     const int fd_;
@@ -134,6 +139,7 @@ class tunnel {
     std::array<std::atomic<std::uint64_t>, tunnel_counter_count> counters_{};
     node_bits standing_back_;
     node_bits shut_out_;
+    node_bits linked_;
     // A mark that another displaces only lets a double through, which knet drops.
     std::array<std::atomic<packet_mark>, 16384> originals_{};
     std::vector<std::byte> copy_ = std::vector<std::byte>(knet_.mtu_bytes);

@@ -154,6 +154,30 @@ TEST_F(tunnel_test, sends_a_copy_in_a_lower_class_unless_it_is_too_large_or_stan
     EXPECT_EQ(submitted_.size(), 1U);
 }
 
+TEST_F(tunnel_test, passes_only_the_pings_of_knet_while_it_keeps_the_link) {
+    const auto knet_packet = [](std::uint8_t type) {
+        bytes payload(40);
+        payload[0] = std::byte{1};
+        payload[1] = std::byte{type};
+        bytes made(100);
+        made.resize(net::write_udp_packet(
+                        made, {address("10.9.1.2"), address("10.9.1.1"), 5406, 5406}, payload)
+                        .size());
+        return made;
+    };
+    start();
+    tunnel_->stand_back_from(2, true);
+    tunnel_->shut_out(2, true);
+    tunnel_->deliver(2, knet_packet(0x81));
+    EXPECT_EQ(count(tunnel_counter::packets_written), 0U);
+    tunnel_->keep_link_to(2, true);
+    tunnel_->deliver(2, knet_packet(0x81));
+    EXPECT_EQ(count(tunnel_counter::packets_written), 1U);
+    tunnel_->deliver(2, knet_packet(0));
+    tunnel_->deliver(2, packet("10.9.1.2", "10.9.1.1"));
+    EXPECT_EQ(count(tunnel_counter::packets_written), 1U);
+}
+
 TEST_F(tunnel_test, drops_only_a_copy_whose_original_has_arrived) {
     start();
     const bytes payload(100, std::byte{7});
