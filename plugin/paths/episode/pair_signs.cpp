@@ -56,7 +56,7 @@ bool is_suspect(const scene& seen, std::uint32_t node_id, std::optional<std::siz
     bool is_among_impaired = false;
     for (const way_sight& way : seen.ways) {
         const peer_sight& peer = *seen.peer(way.node_id);
-        if (way.network != network || peer.up == 0) {
+        if (way.network != network || (peer.up == 0 && !way.is_lossy)) {
             continue;
         }
         const bool is_impaired = way.is_missed || way.found->verdict.loss_share > 0;
@@ -177,7 +177,7 @@ void add_lost_links(const scene& seen, const std::vector<node_pair>& pairs, sign
 void add_own_close(const scene& seen, const peer_choice& choice, sign& found) {
     found.reason = close_reasons[static_cast<std::size_t>(choice.cause.reason)];
     // A lossy network is sound for moments.
-    if (choice.opens_in && *choice.opens_in + sign_filter::steady <= closing_policy::sound_after) {
+    if (choice.opens_in && *choice.opens_in + sign_filter::steady <= gate::sound_after) {
         found.ends_at = seen.now + in_ms(*choice.opens_in);
     }
 }
