@@ -194,9 +194,7 @@ void ring_daemon::run() {
         for (auto& ring : rings_) {
             ring->check_interface();
         }
-        // If that cannot be set, knet finds a loss by its pings.
-        reconciler_.want(reconciler::owner::last_resort,
-                         last_resort(config_, rings_.front()->interface_index()));
+        keep_last_resort();
         follow_settings();
         follow_corosync();
     });
@@ -296,6 +294,7 @@ void ring_daemon::apply_config() {
     } else {
         paths_->take_config(config_);
     }
+    keep_last_resort();
 }
 
 // The sensor asks qnetd, since its vote ends only seconds after Corosync would have acted.
@@ -594,6 +593,12 @@ void ring_daemon::stop() {
     ping_threads_.stop();
     ping_threads_.join();
     log_.info("stopped; the interfaces remain");
+}
+
+// If that cannot be set, knet finds a loss by its pings.
+void ring_daemon::keep_last_resort() {
+    reconciler_.want(reconciler::owner::last_resort,
+                     last_resort(config_, rings_.front()->interface_index()));
 }
 
 }  // namespace diskhb::ringd

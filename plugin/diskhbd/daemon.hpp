@@ -53,6 +53,7 @@ class ring_daemon {
 
     void make_relay();
     void follow_network();
+    void keep_last_resort();
     void reload(reload_cause cause);
     void on_reload(const daemon_config& read, const toml::table& root, bool was_asked);
     daemon_config in_force(const daemon_config& config, const toml::table& root) const;
