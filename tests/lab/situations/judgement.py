@@ -120,14 +120,20 @@ def _remains(ours, control):
         yield Finding(Harm.REMAINS, f"the cluster is not whole: {'; '.join(ours.amiss)}")
 
 
-def harms(ours: Phase, control: Phase, bound_s, needed_moves=0, right_winner=None):
+def harms(ours: Phase, control: Phase, bound_s, needed_moves=0, right_winner=None, price_s=0):
     """In what one part of a run is worse than that of its control."""
-    return [*_times(ours, control, bound_s), *_moves(ours, control, bound_s, needed_moves), *_fencings(ours, control, right_winner),
+    return [*_times(ours, control, bound_s + price_s), *_moves(ours, control, bound_s, needed_moves), *_fencings(ours, control, right_winner),
             *_doubles(ours, control, bound_s), *_remains(ours, control)]
 
 
 def _bound_s(run):
     return REAL_BOUND_S if run.is_real else BOUND_S
+
+
+def _price_s(situation, ours):
+    """The one exception: when a proof that held ends, Corosync's timers begin only then. The product's word alone does not earn it."""
+    may_end = situation.has("switch-by-port", "switch-late") or situation.then != "nothing"
+    return situation.detection_s * (may_end and ours.has_carried)
 
 
 def _dead_node(run):
@@ -156,7 +162,8 @@ def _around(when, findings):
 def losses(situation, ours: Run, control: Run):
     """In what a run is worse than one control."""
     return [*_around("before the fault", harms(ours.before, control.before, _bound_s(ours)) if ours.is_real else ()),
-            *harms(ours.fault, control.fault, _bound_s(ours), right_winner=situation.right_winner if situation.nodes == 2 and situation.splits else None),
+            *harms(ours.fault, control.fault, _bound_s(ours), right_winner=situation.right_winner if situation.nodes == 2 and situation.splits else None,
+                   price_s=_price_s(situation, ours.fault)),
             *_around("in the next failover", _next_failover(situation, ours, control))]
 
 

@@ -22,6 +22,7 @@ class Phase:
     amiss: list = field(default_factory=list)  # why the cluster is not whole at the end
     protected: list = field(default_factory=list)  # (time, a client without service)
     stall: str = ""
+    has_carried: bool = False  # the ring has carried a split
     sessions: dict = field(default_factory=dict)  # by program: the longest pause, or None if it has broken
     lost_rows: int = 0  # that were confirmed to a client, and that the primary lacks at the end
     # From the logs of planned work and crashes

@@ -154,6 +154,7 @@ class Play:
             stuck=sorted(stuck(state) if state is not None else []) + by_hand + self.unbuilt(),
             protected=[(round(at - began, 1), client) for at, said, clients in self.observer.statuses
                        if at >= began and is_protected(said) for client in clients],
+            has_carried=any(at >= began and ("the ring carries the cluster" in said or "its clients" in said) for at, said, _ in self.observer.statuses),
             stall=self.report.stalls.during(began, ended) or "")
 
     def strike(self):

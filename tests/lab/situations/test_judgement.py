@@ -64,6 +64,14 @@ class Rules(Judging):
                 self.assertIs(self.verdict(later_by(bound_s, control), control, line=line), Verdict.SAME, line)
                 self.assert_refused(later_by(bound_s + 0.1, control), control, line)
 
+    def test_the_one_exception_needs_a_proof_that_has_held_and_a_fault_that_can_end_it(self):
+        control = replace(FAILS_OVER, is_real=False)
+        for line, price_s in (("fault=switch-by-port", 6.6), ("fault=switch-late", 6.6), ("relay=yes then=stall", 6.6), ("fault=silent", 0), ("fault=switch", 0)):
+            for has_carried in (False, True):
+                most_s = 1 + price_s * has_carried
+                self.assertIs(self.verdict(changed(later_by(most_s, control), has_carried=has_carried), control, line=line), Verdict.SAME, line)
+                self.assert_refused(changed(later_by(most_s + 0.1, control), has_carried=has_carried), control, line)
+
     def test_no_line_may_wait_for_a_late_close_or_for_the_repair(self):
         control = later_by(1)
         for line in map(str, fixed().values()):
