@@ -244,18 +244,28 @@ BOOST_DESCRIBE_STRUCT(node_path_status, (),
                        packets_acknowledged, packets_lost, packets_copied, interface, loss_ratio,
                        lost))
 
+// What would happen in one fault.
+struct forecast_row {
+    std::string fault;
+    bool moves_nothing = false;  // otherwise the cluster does what it does without diskhb
+    std::string reason;
+};
+BOOST_DESCRIBE_STRUCT(forecast_row, (), (fault, moves_nothing, reason))
+
 // What becomes of this node's services if it is cut off.
 struct services_status {
-    std::string rule;  // the key `services` as it acts; empty without key and manager
+    std::string rule;  // the key `services` as it acts; empty without key and services
     std::optional<bool> has_clients{};  // on Corosync's ports; missing if the host does not show it
     std::string reason;                 // for has_clients
     bool has_ha_guests = false;         // of Proxmox VE, on any node
     std::optional<bool> closes{};       // the ring, in a split that may harm a client
     // Why this node could not show in a split that it reaches its clients; usually empty.
     std::optional<std::string> no_evidence{};
+    // Empty during a split, and while this node is alone.
+    std::optional<std::vector<forecast_row>> forecast{};
 };
 BOOST_DESCRIBE_STRUCT(services_status, (),
-                      (rule, has_clients, reason, has_ha_guests, closes, no_evidence))
+                      (rule, has_clients, reason, has_ha_guests, closes, no_evidence, forecast))
 
 struct paths_status {
     bool avoid_faulty_network = false;

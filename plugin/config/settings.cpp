@@ -143,6 +143,7 @@ bool is_reloadable(const std::string& key) {
 bool must_agree(const std::string& key) {
     return is_among(key, {"control.request_port",
                           "paths.avoid_faulty_network",
+                          "paths.client_networks",
                           "paths.max_on_ring_s",
                           "paths.services",
                           "quorum.drop_ms",

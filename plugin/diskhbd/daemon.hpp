@@ -104,7 +104,7 @@ class ring_daemon {
     net::netlink kernel_;
     reconciler reconciler_{config_, kernel_};
     const daemon::network_record former_ = daemon::read_network_record(config_.control_socket);
-    sensor sensor_{config_, kernel_, former_.serves_nodes_alone};
+    sensor sensor_{config_, kernel_, former_};
     episode_service episodes_{loop_};
     bool has_stalled_ = false;
     bool is_stall_logged_ = false;

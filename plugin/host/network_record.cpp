@@ -38,16 +38,25 @@ network_record read_network_record(const std::string& socket) {
     for (std::uint32_t node_id = 0; words >> node_id;) {
         record.closed.insert(node_id);
     }
+    words.clear();
+    words >> unused;
+    for (std::string name, address; words >> name >> address;) {
+        record.strangers[name] = address;
+    }
     return is_valid ? record : network_record();
 }
 
 std::string write_network_record(const std::string& socket, const network_record& record) {
+    std::string strangers;
+    for (const auto& [name, address] : record.strangers) {
+        strangers += fmt::format(" {} {}", name, address);
+    }
     return cli::write_record(
         record_path(socket),
-        fmt::format("{:d} {:d} 0 0 {:d} 0 {} 0 {:d} {} {} {:d} {}", record.is_cut_off,
+        fmt::format("{:d} {:d} 0 0 {:d} 0 {} 0 {:d} {} {} {:d} {} seen{}", record.is_cut_off,
                     record.takes_over, record.had_network, system_clock().now_ns(),
                     record.serves_nodes_alone, record.closing_reason, record.closed_for,
-                    !record.closed.empty(), fmt::join(record.closed, " ")));
+                    !record.closed.empty(), fmt::join(record.closed, " "), strangers));
 }
 
 }  // namespace diskhb::daemon

@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 
@@ -19,10 +20,12 @@ struct network_record {
     bool takes_over = false;  // this node would win a tie on the quorum disk
     bool had_network = false;
     bool serves_nodes_alone = false;
-    // See ringd::closing_policy.
+    // See ringd::gate.
     unsigned closing_reason = 0;
     std::uint32_t closed_for = 0;  // the node that the reason is about
     std::set<std::uint32_t> closed{};
+    // By interface: the address of a host that is no node, and has been seen there.
+    std::map<std::string, std::string> strangers{};
     bool operator==(const network_record&) const = default;
 };
 

@@ -9,7 +9,7 @@ namespace diskhb::net {
 // A later value outranks an earlier one. On-disk format: do not change the values.
 enum class client_sign : std::uint8_t {
     none = 0,
-    possible = 1,  // a gateway, or something that diskhb cannot look into
+    possible = 1,  // anything that a network of the nodes alone would not have
     certain = 2,   // a virtual IP or a guest
 };
 

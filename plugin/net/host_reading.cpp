@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "base/content_of.hpp"
 #include "plugin/net/network_use.hpp"
 #include "plugin/net/storage_use.hpp"
 #include "plugin/net/widest_routes.hpp"
@@ -156,6 +157,12 @@ std::optional<host_network> read_host_network(netlink& kernel,
         read_host_ports(kernel, ignored, host) != 0 || read_own_entries(kernel, host) != 0 ||
         read_ports_of_neighbours(kernel, host) != 0 || find_storage(kernel, uses, host) != 0) {
         return std::nullopt;
+    }
+    for (const link_info& each : host.links) {
+        if (each.kind.empty() &&
+            content_of("/sys/class/net/" + each.name + "/device/sriov_numvfs") >= "1") {
+            host.with_virtual_functions.insert(each.index);
+        }
     }
     host.gateways = routes.all();
     host.with_more_routes = routes.abridged();

@@ -35,9 +35,7 @@ class network_finder {
             all.push_back(describe(link));
         }
         for (attached_network& each : all) {
-            if (each.cluster_link) {
-                add_doubts(each, all);
-            }
+            add_doubts(each, all);
         }
         for (const auto& [link, address] : own_) {
             if (host_.with_address(address).empty()) {
@@ -100,8 +98,14 @@ class network_finder {
         add_hosts(network);
         network.has_storage = host_.to_storage.contains(link.index);
         network.has_guests = has_guest(link);
-        if (network.has_guests) {
+        // The guests of a bridge within the host get their clients by another network.
+        const bool is_within = link.kind == "bridge" && !leads_outside(link) &&
+                               !network.cluster_link && network.gateways.empty();
+        if (network.has_guests && !is_within) {
             raise_sign(network, client_sign::certain, link.name + " is for guests");
+        } else if (link.kind == "bridge" && !is_within &&
+                   std::ranges::any_of(network.addresses, &ip_address::is_routable_unicast)) {
+            raise_sign(network, client_sign::possible, link.name + " is a bridge");
         }
         return network;
     }
@@ -196,23 +200,33 @@ class network_finder {
                std::ranges::any_of(host_.forwarding, is_further_mac);
     }
 
-    // What fails with Corosync's port, and has no gateway to show that, counts for its network.
+    // Signs of clients that diskhbd cannot see.
     void add_doubts(attached_network& network, const std::vector<attached_network>& all) const {
         const auto stack = host_.stack_of(network.link.index);
         const auto is_ours = [&](int index) { return stack.contains(index); };
-        for (const attached_network& other : all) {
-            if (other.cluster_link || !other.gateways.empty() ||
-                std::ranges::none_of(host_.stack_of(other.link.index), is_ours)) {
-                continue;
-            }
-            raise_sign(network, other.clients, other.reason);
-            if (std::ranges::any_of(other.addresses, &ip_address::is_routable_unicast) &&
-                other.fixed.empty()) {
-                raise_sign(network, client_sign::possible,
-                           fmt::format("{} shares its NIC", other.link.name));
-            }
+        if (std::ranges::any_of(host_.with_virtual_functions, is_ours)) {
+            raise_sign(network, client_sign::certain,
+                       fmt::format("the NIC of {} has virtual functions", network.link.name));
         }
-        const std::set<std::string> plain{"", "veth", "bond", "team", "vlan", "ipoib", "bridge"};
+        if (!network.cluster_link) {
+            // Its only address may be a virtual IP, which would fail with Corosync's NIC.
+            if (network.fixed.empty() &&
+                std::ranges::any_of(network.addresses, &ip_address::is_routable_unicast) &&
+                std::ranges::any_of(all, [&](const attached_network& other) {
+                    return other.cluster_link &&
+                           std::ranges::any_of(host_.stack_of(other.link.index), is_ours);
+                })) {
+                raise_sign(network, client_sign::possible,
+                           fmt::format("{} shares Corosync's NIC", network.link.name));
+            }
+            return;
+        }
+        if (const auto host = std::ranges::find_if(network.hosts, &ip_address::is_routable_unicast);
+            host != network.hosts.end()) {
+            raise_sign(network, client_sign::possible, stranger_text(*host, network.link.name));
+        }
+        const std::set<std::string> plain{"",     "veth",    "bond",  "team",
+                                          "vlan", "macvlan", "ipoib", "bridge"};
         for (const int index : stack) {
             if (const link_info link = host_.link(index); !plain.contains(link.kind)) {
                 raise_sign(network, client_sign::possible,
@@ -253,6 +267,10 @@ bool host_network::is_inside(int index, const mac_address& mac,
 std::vector<attached_network> networks_of(const host_network& host, const link_addresses& own,
                                           const std::set<ip_address>& of_nodes) {
     return network_finder(host, own, of_nodes).find();
+}
+
+std::string stranger_text(const ip_address& host, const std::string& interface) {
+    return fmt::format("{} has been seen on {}", to_string(host), interface);
 }
 
 network_use use_of(const std::vector<attached_network>& networks) {

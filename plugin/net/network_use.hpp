@@ -16,6 +16,7 @@ struct host_network : host_ports {
     std::map<int, std::uint16_t> untagged_vlans{};  // by each bridge that filters VLANs
     std::set<int> with_more_routes{};  // interfaces of which `gateways` has only the widest routes
     std::set<int> to_storage{};        // interfaces
+    std::set<int> with_virtual_functions{};
 
     // Whether it belongs to this host or to one of its guests, as seen from the interface.
     bool is_local(int index, const mac_address& mac) const;
@@ -54,6 +55,9 @@ using link_addresses = std::map<unsigned, ip_address>;
 // Corosync's come first. `of_nodes`: the fixed addresses of all nodes.
 std::vector<attached_network> networks_of(const host_network& host, const link_addresses& own,
                                           const std::set<ip_address>& of_nodes);
+
+// Why a network may have clients on which a host has shown itself that is no node.
+std::string stranger_text(const ip_address& host, const std::string& interface);
 
 enum class port_users { unknown, clients, nodes_alone };
 

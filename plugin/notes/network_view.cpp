@@ -18,11 +18,20 @@ constexpr unsigned gateway_flag = 4;
 constexpr unsigned ipv6_flag = 8;
 constexpr unsigned gate_shift = 2;
 constexpr unsigned uncarried_flag = 16;
+// Version 0.6.0 reads the lowest two bits as evidence. This value tells it none.
+constexpr unsigned no_evidence_bits = 1;
+constexpr std::size_t split_bytes = 6;
+constexpr unsigned storage_flag = 8;
+constexpr unsigned address_flag = 16;
+constexpr unsigned ipv6_address_flag = 32;
 
 std::size_t size_of(const network_report& report) {
-    std::size_t bytes = report_bytes + (report.split ? 1 : 0);
+    std::size_t bytes = report_bytes + (report.split ? split_bytes : 0);
     for (const network_view& network : report.networks) {
         bytes += network_bytes;
+        if (report.split) {
+            bytes += 1 + (network.own_address ? network.own_address->size_bytes() : 0);
+        }
         for (const told_witness& each : network.witnesses) {
             bytes += 1 + each.address.size_bytes();
         }
@@ -30,15 +39,21 @@ std::size_t size_of(const network_report& report) {
     return bytes;
 }
 
-void shorten(network_report& report) {
+// `has_rest`: a network that may have clients has been left out.
+void shorten(network_report& report, bool& has_rest) {
     const auto last = std::find_if(report.networks.rbegin(), report.networks.rend(),
                                    [](const auto& each) { return !each.witnesses.empty(); });
     const network_view& least = report.networks.back();
     const bool only_names_subnet = !least.key.is_of_cluster() &&
-                                   least.clients == net::client_sign::none &&
+                                   least.clients == net::client_sign::none && !least.has_storage &&
                                    least.state == network_state::unknown;
     if (last == report.networks.rend() || report.networks.size() > network_report::asked_most ||
         only_names_subnet) {
+        if (report.split && !only_names_subnet) {
+            standing& rest = report.split->of_rest;
+            rest = !has_rest || rest == least.stands ? least.stands : standing::unknown;
+            has_rest = true;
+        }
         report.networks.pop_back();
     } else {
         last->witnesses.pop_back();
@@ -49,6 +64,11 @@ void shorten(network_report& report) {
 network_state state_in(unsigned bits) {
     return bits > static_cast<unsigned>(network_state::answers) ? network_state::unknown
                                                                 : static_cast<network_state>(bits);
+}
+
+standing standing_in(unsigned bits) {
+    return bits > static_cast<unsigned>(standing::lossy) ? standing::unknown
+                                                         : static_cast<standing>(bits);
 }
 
 // Takes the witness from the front of `bytes`.
@@ -90,6 +110,58 @@ std::optional<network_view> take_network(std::span<const std::byte>& bytes) {
     return found;
 }
 
+std::size_t store_split(const network_report& report, const split_report& split,
+                        std::span<std::byte> room) {
+    store(room, 0,
+          static_cast<std::uint8_t>(no_evidence_bits |
+                                    static_cast<unsigned>(split.gate) << gate_shift |
+                                    (split.has_uncarried_subnet ? uncarried_flag : 0)));
+    store(room, 1, split.call_sign);
+    store(room, 5, static_cast<std::uint8_t>(split.of_rest));
+    std::size_t at = split_bytes;
+    for (const network_view& network : report.networks) {
+        const auto& own = network.own_address;
+        const bool is_ipv6 = own && own->family == net::ip_family::v6;
+        store(room, at++,
+              static_cast<std::uint8_t>(
+                  static_cast<unsigned>(network.stands) | (network.has_storage ? storage_flag : 0) |
+                  (own ? address_flag : 0) | (is_ipv6 ? ipv6_address_flag : 0)));
+        if (own) {
+            store_bytes(room, at, std::as_bytes(std::span(own->bytes).first(own->size_bytes())));
+            at += own->size_bytes();
+        }
+    }
+    return at;
+}
+
+// Each standing that is missing stays unknown.
+void take_split(std::span<const std::byte> bytes, network_report& report) {
+    const unsigned first = load<std::uint8_t>(bytes, 0);
+    split_report& split = report.split.emplace(split_report{
+        static_cast<ring_gate>(first >> gate_shift & 3U), (first & uncarried_flag) != 0});
+    if (bytes.size() < split_bytes) {
+        return;
+    }
+    split.call_sign = load<std::uint32_t>(bytes, 1);
+    split.of_rest = standing_in(load<std::uint8_t>(bytes, 5));
+    bytes = bytes.subspan(split_bytes);
+    for (network_view& network : report.networks) {
+        const unsigned flags = bytes.empty() ? 0 : load<std::uint8_t>(bytes, 0);
+        const net::ip_address blank{(flags & ipv6_address_flag) != 0 ? net::ip_family::v6
+                                                                     : net::ip_family::v4};
+        const std::size_t size = 1 + ((flags & address_flag) != 0 ? blank.size_bytes() : 0);
+        if (bytes.size() < size) {
+            return;
+        }
+        network.stands = standing_in(flags & 7U);
+        network.has_storage = (flags & storage_flag) != 0;
+        if (size > 1) {
+            network.own_address = net::address_at(bytes, 1, blank.family);
+        }
+        bytes = bytes.subspan(size);
+    }
+}
+
 }  // namespace
 
 // The nodes of two sites have other subnets, and a NIC may have no address but a virtual IP.
@@ -118,8 +190,8 @@ std::optional<std::size_t> find_counterpart(std::span<const network_key> known,
 }
 
 std::size_t encode(network_report report, std::span<std::byte> room) {
-    while (size_of(report) > room.size() && !report.networks.empty()) {
-        shorten(report);
+    for (bool has_rest = false; size_of(report) > room.size() && !report.networks.empty();) {
+        shorten(report, has_rest);
     }
     if (report.networks.empty()) {
         return 0;
@@ -149,13 +221,7 @@ std::size_t encode(network_report report, std::span<std::byte> room) {
             at += 1 + address.size_bytes();
         }
     }
-    if (const auto& split = report.split) {
-        store(room, at++,
-              static_cast<std::uint8_t>(static_cast<unsigned>(split->reach) |
-                                        static_cast<unsigned>(split->gate) << gate_shift |
-                                        (split->has_uncarried_subnet ? uncarried_flag : 0)));
-    }
-    return at;
+    return report.split ? at + store_split(report, *report.split, room.subspan(at)) : at;
 }
 
 std::optional<network_report> parse_network_report(std::span<const std::byte> bytes) {
@@ -173,10 +239,7 @@ std::optional<network_report> parse_network_report(std::span<const std::byte> by
         report.networks.push_back(std::move(*network));
     }
     if (!bytes.empty()) {
-        const unsigned flags = load<std::uint8_t>(bytes, 0);
-        report.split = {static_cast<client_reach>(flags & 3U),
-                        static_cast<ring_gate>(flags >> gate_shift & 3U),
-                        (flags & uncarried_flag) != 0};
+        take_split(bytes, report);
     }
     return count == 0 ? std::nullopt : std::optional(std::move(report));
 }

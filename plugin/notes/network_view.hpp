@@ -51,36 +51,43 @@ struct network_key {
     bool operator==(const network_key&) const = default;
 };
 
+// How a node fares on one network during a split.
+enum class standing : std::uint8_t {
+    unknown = 0,
+    hears = 1,  // the nodes of the other partitions
+    relayed = 2,
+    no_carrier = 3,
+    silent = 4,  // it hears nobody, and has lost a gateway that used to answer
+    lossy = 5,   // to all other nodes
+};
+
 struct network_view {
     network_key key;
     net::client_sign clients = net::client_sign::none;  // as the teller has seen it
     network_state state = network_state::unknown;
     std::uint8_t answered_percent = 100;
     std::vector<told_witness> witnesses{};
+    // These need network_report::split.
+    standing stands = standing::unknown;
+    bool has_storage = false;
+    std::optional<net::ip_address> own_address{};  // at which the others can ping the teller
     bool operator==(const network_view&) const = default;
-};
-
-// Whether the clients reach a node, by what it has found since the fault began.
-enum class client_reach : std::uint8_t {
-    lost = 0,
-    unknown = 1,
-    by_carrier = 2,  // nobody can be asked, but the NICs have a carrier
-    served = 3,
 };
 
 // How far a node has closed its ring to other partitions.
 enum class ring_gate : std::uint8_t {
     open = 0,
     arriving = 1,   // it is no member, and has had no reason to open the ring yet
-    suspended = 2,  // evidence would open it again
+    suspended = 2,  // a proof would open it again
     closed = 3,
 };
 
 // What a node adds to the judgement of a split.
 struct split_report {
-    client_reach reach = client_reach::unknown;
     ring_gate gate = ring_gate::open;
-    bool has_uncarried_subnet = false;  // it is lost, and `peers` does not replace it
+    bool has_uncarried_subnet = false;     // it is lost, and `peers` does not replace it
+    std::uint32_t call_sign = 0;           // in the teller's frames
+    standing of_rest = standing::unknown;  // on all networks for which the note has no room
     bool operator==(const split_report&) const = default;
 };
 

@@ -8,6 +8,7 @@
 #include "plugin/paths/cluster_doubt.hpp"
 #include "plugin/paths/nodes_on_ring.hpp"
 #include "plugin/paths/policy/ring_choice.hpp"
+#include "plugin/sensor/client_evidence.hpp"
 
 namespace diskhb::ringd {
 
@@ -34,23 +35,17 @@ bool has_only(link_set links, const link_monitor::answer& answer) noexcept {
 
 // Adds the addresses of this node from which it misses a living one.
 host_input doubts_of(const path_input& input, const network_findings& findings,
-                     const blame& blamed) {
-    host_input found = host_input_of(input.peers, blamed);
+                     const path_decision& decision) {
+    host_input found = host_input_of(input.peers, decision);
     for (const auto& [address, each] : findings) {
         const auto peer = std::ranges::find(input.peers, each.path.node_id, &peer_sight::node_id);
         if (peer == input.peers.end() || !peer->is_beating()) {
             continue;
         }
-        if (each.verdict.is_proven && each.verdict.missed < port_signs::doubt_after) {
-            found.answered.insert(each.path.source);
-        }
         const bool is_down =
             input.has_corosync && each.path.link && (peer->up & bit_of(*each.path.link)) == 0;
         if (each.verdict.is_proven ? each.verdict.missed >= port_signs::doubt_after : is_down) {
             found.doubted.insert(each.path.source);
-            if (each.path.link) {
-                found.missed.try_emplace(each.path.source, address);
-            }
         }
     }
     return found;
@@ -93,6 +88,36 @@ void add_networks(const network_findings& findings, peer_sight& sight) {
         }
     }
     sight.unanswered_for = missed.value_or(0) * network_judge::probe_interval;
+}
+
+// The probes of `peers` show that the nodes hear each other, before any ping has been sent.
+void add_probes(const network_findings& findings, const std::vector<network_facts>& networks,
+                rules::own_network& own) {
+    constexpr unsigned lossy_silence_most = 30;
+    auto contact = own.contacts.begin();
+    for (const network_facts& network : networks) {
+        if (contact == own.contacts.end() || !is_reported(network)) {
+            continue;
+        }
+        for (const auto& [address, found] : findings) {
+            const network_verdict& verdict = found.verdict;
+            if (!verdict.is_proven ||
+                std::ranges::count(network.addresses, found.path.source) == 0) {
+                continue;
+            }
+            // Frames prove nothing on a network that answers again.
+            if (found.path.link && verdict.missed <= port_signs::doubt_after) {
+                contact->heard.erase(found.path.node_id);
+            }
+            if (loses_a_quarter(found) && verdict.missed < lossy_silence_most) {
+                contact->lossy.insert(found.path.node_id);
+            } else if (!found.path.link && verdict.missed < port_signs::doubt_after &&
+                       verdict.answered >= network_judge::lost_after) {
+                contact->heard.insert(found.path.node_id);
+            }
+        }
+        ++contact;
+    }
 }
 
 // A node that only Corosync has is one without a ring. If the choice ignored it, the ring would
@@ -153,7 +178,7 @@ void path_core::take_config(path_config loaded) { loaded_ = std::move(loaded); }
 void path_core::look(link_monitor::answer corosync, bool has_manager, time now) {
     corosync_ = std::move(corosync);
     now_ = now;
-    follow_config(has_manager);
+    follow_config(has_manager || has_services_);
     for (std::size_t index = 0; index < rings_.size(); ++index) {
         ring_use& use = uses_[index];
         use.wait = mean_wait(use.wait, rings_[index].engine.io_pending);
@@ -164,10 +189,10 @@ void path_core::look(link_monitor::answer corosync, bool has_manager, time now) 
     choose_rings();
 }
 
-void path_core::follow_config(bool has_manager) {
+void path_core::follow_config(bool has_services) {
     config_ = loaded_;
     add_nodes(corosync_.nodes, config_);
-    config_.rules.services = rule_in_force(config_.rules.services, has_manager);
+    config_.rules.services = rule_in_force(config_.rules.services, has_services);
     if (corosync_.is_refused || has_only(ring_links_, corosync_)) {
         // Or the ring would wait for ever: for Corosync, or for a network that it does not have.
         config_.rules.services = service_rule::stay;
@@ -243,14 +268,16 @@ peer_states path_core::decide(path_reading reading, const stepper& step) {
         steps_++ % (corosync_.is_refused ? steps_per_refused_query : steps_per_query) == 0;
     outcome_.is_blind = blind_for_ == steps_until_blind && decision.needs_evidence;
     outcome_.lacks_subnet = uncarried_for_ == steps_until_uncarried;
-    write_record();
+    has_services_ = std::ranges::count(reading.own.networks, net::client_sign::certain,
+                                       &network_facts::clients) != 0;
+    write_record(reading.own);
     name_partners();
 
     for (auto& [address, found] : reading.findings) {
         found.is_avoided = is_avoided(found, decision);
     }
     peer_states peers{std::move(reading.findings), corosync_, reading.is_drill};
-    peers.for_host = doubts_of(input, peers.addresses, decision.blamed);
+    peers.for_host = doubts_of(input, peers.addresses, decision);
     return peers;
 }
 
@@ -260,12 +287,12 @@ rules::own_network path_core::network_of(const path_reading& reading) {
     const bool is_blind = !reading.own.tables || reading.own_age >= reading_lasts;
     blind_for_ = is_blind ? std::min(blind_for_ + 1, steps_until_blind) : 0;
     if (is_blind) {
-        network.is_relayed = false;
-        network.of_services = network.of_guests = rules::client_reach::unknown;
+        network.contacts.clear();
     }
+    add_probes(reading.findings, reading.own.networks, network);
     network.has_uncarried_subnet = reading.has_uncarried_subnet;
     const bool counts =
-        network.has_uncarried_subnet && needs_all_subnets(config_.rules, reading.proxmox);
+        network.has_uncarried_subnet && config_.rules.needs_all_subnets(reading.proxmox);
     uncarried_for_ = counts ? std::min(uncarried_for_ + 1, steps_until_uncarried) : 0;
     return network;
 }
@@ -288,16 +315,25 @@ peer_sight path_core::sight_of(std::uint32_t node_id, const network_findings& fi
     return sight;
 }
 
-void path_core::write_record() {
+void path_core::write_record(const own_states& own) {
     const path_decision& decision = outcome_.decision;
     auto closing = policy_.remembered();
+    auto strangers = std::move(outcome_.record.strangers);
+    for (const network_facts& each : own.networks) {
+        if (each.stranger) {
+            strangers[each.link.name] = net::to_string(*each.stranger);
+        } else {
+            strangers.erase(each.link.name);
+        }
+    }
     outcome_.record = {decision.blamed.is_cut_off,
                        decision.view && decision.view->takes_over,
                        closing.had_network,
                        outcome_.input.network.serves_nodes_alone,
                        static_cast<unsigned>(closing.cause.reason),
                        closing.cause.node_id,
-                       std::move(closing.closed)};
+                       std::move(closing.closed),
+                       std::move(strangers)};
 }
 
 void path_core::name_partners() {

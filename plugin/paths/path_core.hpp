@@ -94,12 +94,12 @@ class path_core {
         time wait{0};  // see mean_wait()
     };
 
-    void follow_config(bool has_manager);
+    void follow_config(bool has_services);
     void choose_rings();
     std::optional<std::size_t> ring_to(std::uint32_t node_id) const;
     peer_sight sight_of(std::uint32_t node_id, const network_findings& findings) const;
     rules::own_network network_of(const path_reading& reading);
-    void write_record();
+    void write_record(const own_states& own);
     void name_partners();
 
     const std::vector<ring_reading>& rings_;
@@ -112,6 +112,7 @@ class path_core {
     path_policy policy_;
     path_outcome outcome_;
     time now_{0};
+    bool has_services_ = false;  // some node has a virtual IP or a guest
     unsigned steps_ = 0;
     unsigned losses_ = 0;
     unsigned uncarried_for_ = 0;  // steps

@@ -139,7 +139,7 @@ std::string closing_text(const peer_choice& choice,
                             std::chrono::ceil<std::chrono::seconds>(*choice.opens_in).count());
     } else if (choice.gate == rules::ring_gate::closed) {
         text += fmt::format("; the ring opens when the network has been sound for {} s",
-                            closing_policy::sound_after.count());
+                            gate::sound_after.count());
     }
     return choice.muted == 0 ? text : text + ", and Corosync gets nothing from the lossy link";
 }

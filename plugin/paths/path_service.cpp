@@ -16,6 +16,7 @@
 #include "plugin/host/drill_mark.hpp"
 #include "plugin/net/neighbour_socket.hpp"
 #include "plugin/paths/episode/ring_sights.hpp"
+#include "plugin/paths/forecast_report.hpp"
 #include "plugin/paths/services_report.hpp"
 
 namespace diskhb::ringd {
@@ -69,6 +70,7 @@ void path_service::start(const daemon_config& config, const daemon::network_reco
 void path_service::take_config(const daemon_config& config) {
     boost::asio::post(loop_, [this, paths = config.paths, peers = config.peers] {
         core_.take_config(paths);
+        has_relay_ = peers.relays;
         watch_.set_paths(peers.paths, peers.port, paths.avoids_faulty_network);
     });
 }
@@ -201,7 +203,8 @@ void path_service::apply() {
             each->set_note(core_.outcome().note);
         }
         for (const auto& [node_id, choice] : decision_.peers) {
-            each->packets().stand_back_from(node_id, decision_.closes_ring_to(node_id));
+            each->packets().stand_back_from(node_id, !decision_.passes_corosync_to(node_id));
+            each->packets().keep_link_to(node_id, choice.keeps_link);
             each->packets().shut_out(node_id, choice.is_shut);
         }
     }
@@ -292,6 +295,12 @@ void path_service::tell(const path_input& input, const peer_states& peers, const
         decision_.blamed.is_cut_off,
         input.is_drill ? "" : evidence_text(decision_.blamed, config_.names),
         services_report(config_, decision_, input.proxmox, own)};
+    if (forecast_.empty() || decision_.split != split_verdict::whole || ++steps_ % 10 == 0) {
+        forecast_ = forecast_of(config_.rules, core_.outcome(), own, has_relay_);
+    }
+    if (status.services) {
+        status.services->forecast = forecast_;
+    }
     for (const std::string& each : failures(own)) {
         status.failures.push_back(each);
         status.problems.push_back(each);

@@ -96,6 +96,9 @@ class path_service {
     link_muter muter_;
     path_recorder recorder_{log_};
     path_report words_;
+    std::vector<control::forecast_row> forecast_;  // renewed once a second
+    unsigned steps_ = 0;
+    bool has_relay_ = false;
     loss_report faults_;
     episode_finder finder_;
     episode_journal journal_;

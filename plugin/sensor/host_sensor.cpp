@@ -23,15 +23,6 @@ bool is_impaired(const network_facts& network) {
     return !network.has_carrier || (is_weak && network.works_elsewhere);
 }
 
-std::optional<net::ip_address> missed_on(const network_facts& network, const host_input& input) {
-    for (const net::ip_address& own : network.fixed) {
-        if (const auto found = input.missed.find(own); found != input.missed.end()) {
-            return found->second;
-        }
-    }
-    return std::nullopt;
-}
-
 port_state port_of(rules::network_state state) {
     using enum rules::network_state;
     if (state == no_carrier || state == unknown) {
@@ -61,6 +52,11 @@ void host_sensor::take(std::shared_ptr<const net::host_network> host,
         if (keeps_link) {
             kept.insert(*link);
         }
+        if (const auto seen = former_strangers_.extract(each.link.name)) {
+            if (const auto address = net::parse_ip_address(seen.mapped())) {
+                network.remember(*address);
+            }
+        }
         network.take(std::move(each), is_calm_, keeps_link);
     }
     if (std::ranges::any_of(former, [](const auto& each) {
@@ -76,6 +72,18 @@ void host_sensor::take(std::shared_ptr<const net::host_network> host,
             each.clients = net::client_sign::none;
         }
         networks_[-1 - static_cast<int>(link)].take(std::move(each), is_calm_, false);
+    }
+}
+
+// A key that names no interface of this host must not make its clients unseen.
+void host_sensor::name_clients(const std::vector<std::string>& interfaces) {
+    const auto is_named = [&](const auto& each) {
+        return std::ranges::count(interfaces, each.second.facts().link.name) != 0;
+    };
+    const bool has_any = std::ranges::any_of(networks_, is_named);
+    is_misnamed_ = !has_any && !interfaces.empty();
+    for (auto& each : networks_) {
+        each.second.set_named(has_any ? std::optional(is_named(each)) : std::nullopt);
     }
 }
 
@@ -116,23 +124,17 @@ host_states host_sensor::step(const host_input& input, question_list& questions)
         each.state.gateway = each.gateway.state();
     }
     inquire(qnetd_, qnetd_way_ ? qnetd_way_->interface_index : 0, input, questions);
-    had_qnetd_ = !qnetd_.is_overdue() || (had_qnetd_ && input.is_in_doubt);
-    const std::set<int> answered_apart = answered_elsewhere(input.told_apart);
+    auto missed = missed_by_network(input);
     std::size_t asked = 0;
     for (sensed_network* const each : by_importance()) {
-        const bool is_doubted_alone = is_doubted(each->facts(), input);
+        const network_facts& facts = each->facts();
+        const bool is_doubted_alone = is_doubted(facts, input);
+        const bool has_witnesses = facts.cluster_link || facts.has_storage || each->has_gateway() ||
+                                   facts.clients == net::client_sign::certain;
         const bool is_asked =
-            is_doubted_alone || ((matters(each->facts()) || each->facts().has_storage) &&
-                                 ++asked <= rules::network_report::asked_most);
-        const bool reaches_node = std::ranges::any_of(
-            each->facts().addresses, [&](const auto& own) { return input.answered.contains(own); });
-        const bool may_be_divided = (is_doubted_alone || !reaches_node) &&
-                                    answered_apart.contains(each->facts().link.index);
-        const bool misses_qnetd = had_qnetd_ && qnetd_.is_overdue() && qnetd_way_ &&
-                                  qnetd_way_->interface_index == each->facts().link.index;
+            is_doubted_alone || (has_witnesses && ++asked <= rules::network_report::asked_most);
         each->step({is_calm_, is_doubted_alone || input.is_in_doubt, is_asked && input.may_ask,
-                    input.relay.is_on, is_new_doubt, reaches_node, may_be_divided, misses_qnetd,
-                    missed_on(each->facts(), input)},
+                    input.relay.is_on, is_new_doubt, std::move(missed[facts.link.index])},
                    answers, questions);
         const auto relayed = input.relay.relayed.find(each->facts().link.index);
         each->follow_relay(
@@ -141,11 +143,11 @@ host_states host_sensor::step(const host_input& input, question_list& questions)
                 : sensed_network::relay_moment{true, relayed->second, input.relay.answers},
             questions);
     }
-    return states(input.relay.is_on);
+    return states();
 }
 
 std::vector<std::vector<const rules::network_view*>> host_sensor::counterparts(
-    const std::vector<rules::network_report>& told) const {
+    std::span<const rules::network_report> told) const {
     std::vector<rules::network_key> keys;
     keys.reserve(networks_.size());
     for (const auto& [index, each] : networks_) {
@@ -170,15 +172,21 @@ void host_sensor::hear_nodes(const std::vector<rules::network_report>& told) {
     }
 }
 
-std::set<int> host_sensor::answered_elsewhere(
-    const std::vector<rules::network_report>& told) const {
-    std::set<int> found;
-    const auto heard = counterparts(told);
-    auto next = heard.begin();
-    for (const auto& [index, each] : networks_) {
-        if (std::ranges::count(*next++, rules::network_state::answers,
-                               &rules::network_view::state) != 0) {
-            found.insert(index);
+std::map<int, std::vector<missed_node>> host_sensor::missed_by_network(
+    const host_input& input) const {
+    std::map<int, std::vector<missed_node>> found;
+    for (const auto& [node_id, report] : input.missed) {
+        const auto theirs = counterparts({&report, 1});
+        auto next = theirs.begin();
+        for (const auto& [index, each] : networks_) {
+            const auto& there = *next++;
+            const bool has_storage = each.facts().has_storage ||
+                                     std::ranges::any_of(there, &rules::network_view::has_storage);
+            if (input.may_ask && index > 0 && (matters(each.facts()) || has_storage)) {
+                found[index].push_back({node_id,
+                                        report.split.value_or(rules::split_report()).call_sign,
+                                        there.empty() ? std::nullopt : there.front()->own_address});
+            }
         }
     }
     return found;
@@ -252,24 +260,19 @@ std::vector<sensed_network*> host_sensor::by_importance() {
     }
     std::ranges::stable_sort(all, std::greater(), [](const sensed_network* each) {
         const network_facts& facts = each->facts();
-        return std::tuple(facts.cluster_link.has_value(), facts.view.key.id != 0, facts.clients,
-                          ~facts.view.key.id);
+        return std::tuple(facts.cluster_link.has_value(), matters(facts) || facts.has_storage,
+                          facts.view.key.id != 0, facts.clients, ~facts.view.key.id);
     });
     return all;
 }
 
-host_states host_sensor::states(bool has_relay) {
+host_states host_sensor::states() {
     host_states found;
     std::vector<net::attached_network> attached;
-    rules::network_report report{{}, qnetd_.state()};
     std::optional<rules::network_state> of_cluster;
     bool has_lost_other = false;
     for (const sensed_network* const each : by_importance()) {
         const network_facts& facts = found.networks.emplace_back(each->facts());
-        // The relay must know who shares a subnet.
-        if (matters(facts) || (has_relay && facts.view.key.id != 0 && facts.link.mac)) {
-            report.networks.push_back(facts.view);
-        }
         if (!matters(facts)) {
             continue;
         }
@@ -289,22 +292,27 @@ host_states host_sensor::states(bool has_relay) {
     if (of_cluster) {
         served_nodes_alone_ = found.use.users == net::port_users::nodes_alone;
         summary.port = port_of(*of_cluster);
-        summary.report = std::move(report);
+        summary.report = {{}, qnetd_.state()};
     }
     summary.serves_nodes_alone = served_nodes_alone_;
     summary.has_lost_other_network = served_nodes_alone_ && has_lost_other;
-    summary.is_relayed = are_clients_relayed(found);
+    const bool is_relayed = are_clients_relayed(found);
     for (network_facts& each : found.networks) {
-        if (!summary.is_relayed && each.relay == relay_state::complete &&
+        if (!is_relayed && each.relay == relay_state::complete &&
             each.clients != net::client_sign::none) {
             each.relay = relay_state::other_network;
         }
+        each.contact.is_relayed = is_relayed && each.relay == relay_state::complete;
+        if (summary.report && is_reported(each)) {
+            summary.report->networks.push_back(each.view);
+            if (vanished_for_ == 0) {
+                summary.contacts.push_back(each.contact);
+            }
+        }
     }
-    if (vanished_for_ == 0) {
-        summary.of_services = reach_of_services(found);
-        summary.of_guests = reach_of_guests(found);
-    }
-    found.no_evidence = why_no_evidence(found);
+    found.no_evidence = is_misnamed_ ? "client_networks names none of its interfaces; correct that "
+                                       "key in diskhb.toml"
+                                     : why_no_evidence(found);
     return found;
 }
 

@@ -7,7 +7,7 @@
 #include <chrono>
 #include <memory>
 
-#include "plugin/sensor/own_network.hpp"
+#include "plugin/host/network_record.hpp"
 #include "plugin/sensor/sensed_network.hpp"
 
 namespace diskhb::ringd {
@@ -47,10 +47,9 @@ struct host_input {
     std::vector<answer> answers{};
     bool may_ask = true;  // this process has the right
     relay_input relay{};
-    unsigned nodes_missed = 0;             // living ones
-    std::set<net::ip_address> answered{};  // own addresses from which a node is reached now
-    std::vector<rules::network_report> told_apart{};      // by those that are missed
-    std::map<net::ip_address, net::ip_address> missed{};  // one of them, by our address on its link
+    unsigned nodes_missed = 0;  // living ones
+    // The reports of the nodes that Corosync's network has lost, and that the ring may keep.
+    std::map<std::uint32_t, rules::network_report> missed{};
 };
 
 struct host_states {
@@ -63,9 +62,11 @@ struct host_states {
 
 class host_sensor {
   public:
-    // `served_nodes_alone`: what an earlier diskhbd has found.
-    explicit host_sensor(bool served_nodes_alone = false)
-        : served_nodes_alone_(served_nodes_alone) {}
+    explicit host_sensor(const daemon::network_record& former = {})
+        : served_nodes_alone_(former.serves_nodes_alone), former_strangers_(former.strangers) {}
+
+    // The key `client_networks`; empty without it.
+    void name_clients(const std::vector<std::string>& interfaces);
 
     void take(std::shared_ptr<const net::host_network> host, const net::link_addresses& own,
               std::set<net::ip_address> of_nodes);
@@ -90,23 +91,24 @@ class host_sensor {
                  question_list& questions) const;
     // For each of networks_, in their order.
     std::vector<std::vector<const rules::network_view*>> counterparts(
-        const std::vector<rules::network_report>& told) const;
-    std::set<int> answered_elsewhere(const std::vector<rules::network_report>& told) const;
+        std::span<const rules::network_report> told) const;
+    std::map<int, std::vector<missed_node>> missed_by_network(const host_input& input) const;
     bool is_doubted(const network_facts& network, const host_input& input) const;
     std::vector<sensed_network*> by_importance();
-    host_states states(bool has_relay);
+    host_states states();
     bool are_clients_relayed(const host_states& found) const;
 
     std::shared_ptr<const net::host_network> host_ = std::make_shared<net::host_network>();
     std::set<net::ip_address> of_nodes_;
     std::map<int, sensed_network> networks_;  // by the interface's index, or -1 - Corosync's link
     bool served_nodes_alone_;
+    std::map<std::string, std::string> former_strangers_;  // until their interface is read
+    bool is_misnamed_ = false;  // `client_networks` has no interface of this host
     bool is_calm_ = true;
     unsigned nodes_missed_ = 0;
     unsigned vanished_for_ = 0;  // steps for which a network of clients counts that has gone
     std::optional<way_out> qnetd_way_;
     inquiry qnetd_{inquiry::role::gateways};
-    bool had_qnetd_ = false;  // it answered until the doubt began
     std::vector<route_probe> routes_;
     std::uint32_t tokens_ = 0;
 };

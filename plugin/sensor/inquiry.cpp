@@ -92,9 +92,6 @@ void inquiry::step(const moment& now, std::span<const answer> answers, question_
         now.is_new_doubt) {
         of_clients_.had_answer = of_link_.had_answer = false;
         counted_ = pings_spared_for_ = 0;
-        for (witness& each : witnesses_) {
-            each.has_answered = false;
-        }
     }
     bool has_ping = false;
     const bool has_any = hear(now, answers, has_ping);
@@ -130,7 +127,8 @@ bool inquiry::hear(const moment& now, std::span<const answer> answers, bool& has
         const bool is_ping = one.kind == question_kind::ping;
         const auto found =
             std::ranges::find(witnesses_, one.address, is_ping ? &witness::address : &witness::hop);
-        if (found == witnesses_.end() || (is_ping && role_ == role::next_hop)) {
+        if (found == witnesses_.end() || one.kind == question_kind::frame ||
+            (is_ping && role_ == role::next_hop)) {
             continue;
         }
         const bool is_routed = is_ping && found->hop != found->address;
@@ -140,7 +138,6 @@ bool inquiry::hear(const moment& now, std::span<const answer> answers, bool& has
         has_any = true;
         has_ping |= is_ping;
         is_arp_open_ = false;
-        found->has_answered = true;
         found->proof = std::max(found->proof, is_ping ? witness_proof::ping : witness_proof::arp);
         found->ignored_pings = is_ping ? 0 : found->ignored_pings;
         if (is_ping || !has_proof(witness_proof::ping)) {
@@ -212,7 +209,7 @@ void inquiry::ask(const moment& now, question_list& questions) {
         since_arp_ < question_list::steps_per_arp) {
         return;
     }
-    const auto next = next_to_ask(now);
+    const auto next = next_to_ask();
     if (!questions.ask_by_arp(now.interface_index, next->hop)) {
         return;
     }
@@ -239,12 +236,8 @@ void inquiry::ask(const moment& now, question_list& questions) {
     }
 }
 
-std::vector<inquiry::witness>::iterator inquiry::next_to_ask(const moment& now) {
-    if (is_arp_open_ && witnesses_.size() > 1) {
-        return witnesses_.begin() + 1;
-    }
-    const auto missed = std::ranges::find_if(witnesses_, &witness::is_missed);
-    return now.compares && missed != witnesses_.end() ? missed : witnesses_.begin();
+std::vector<inquiry::witness>::iterator inquiry::next_to_ask() {
+    return witnesses_.begin() + (is_arp_open_ && witnesses_.size() > 1 ? 1 : 0);
 }
 
 void inquiry::ping(const moment& now, const witness& whom, question_list& questions) {
@@ -281,10 +274,6 @@ bool inquiry::answers_since_doubt() const noexcept {
     const std::size_t unanswered = counted_ - answered();
     return verdict_ == network_state::answers && of_clients_.had_answer && was_in_doubt_ &&
            (unanswered < 2 || 3 * unanswered <= counted_);
-}
-
-bool inquiry::misses_told_witness() const noexcept {
-    return std::ranges::any_of(witnesses_, &witness::is_missed);
 }
 
 std::uint8_t inquiry::answered_percent() const noexcept {

@@ -32,7 +32,6 @@ class inquiry {
         unsigned idle_steps = steps_per_idle_question;  // between two questions without doubt
         bool is_new_doubt = false;  // a further node is missed, so earlier answers may be outdated
         bool spares_pings = false;  // ARP asks the witness itself, and not only its next hop
-        bool compares = false;      // each witness that answers another node must answer here too
     };
 
     explicit inquiry(role kind) : role_(kind) {}
@@ -55,8 +54,6 @@ class inquiry {
     bool is_overdue() const noexcept { return verdict_ != rules::network_state::answers; }
     // Whether the questions since the doubt began are answered, and with little loss.
     bool answers_since_doubt() const noexcept;
-    // Whether a witness answers another node, but has not answered here since the doubt began.
-    bool misses_told_witness() const noexcept;
     // Whether a silence would mean anything.
     bool has_witness() const noexcept;
     std::uint8_t answered_percent() const noexcept;
@@ -76,11 +73,6 @@ class inquiry {
         rules::witness_proof told = rules::witness_proof::none;
         bool is_listed = false;
         unsigned ignored_pings = 0;  // although it has answered ARP
-        bool has_answered = false;   // since the doubt began
-
-        bool is_missed() const noexcept {
-            return told != rules::witness_proof::none && !has_answered;
-        }
     };
     // For how many steps a question has been open.
     struct silence {
@@ -98,7 +90,7 @@ class inquiry {
     void judge(const moment& now, bool has_any, bool has_ping);
     void age(const moment& now);
     void ask(const moment& now, question_list& questions);
-    std::vector<witness>::iterator next_to_ask(const moment& now);
+    std::vector<witness>::iterator next_to_ask();
     void ping(const moment& now, const witness& whom, question_list& questions);
     void count_question();
 

@@ -11,7 +11,8 @@
 
 namespace diskhb::ringd {
 
-enum class question_kind { arp, ping, relayed_ping };  // `arp` is also neighbour discovery
+// `arp` is also neighbour discovery. A frame goes to all, and another node's frame is its answer.
+enum class question_kind { arp, ping, relayed_ping, frame };
 
 struct question {
     question_kind kind = question_kind::arp;
@@ -19,7 +20,7 @@ struct question {
     net::ip_address address;
     bool is_routed = false;                   // the address lies behind a gateway
     std::optional<net::ip_address> sender{};  // if routed or relayed; unset: any
-    std::uint32_t token = 0;                  // the reply to a ping repeats it
+    std::uint32_t token = 0;                  // the reply to a ping repeats it; or a call sign
 };
 
 struct answer {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/sensor/sensed_network.hpp"
 
+#include <tuple>
+
 #include "base/crc32c.hpp"
 
 namespace diskhb::ringd {
@@ -11,10 +13,6 @@ using rules::witness_proof;
 
 constexpr unsigned ban_lasts = 6000;
 constexpr std::size_t bans_most = 256;
-// The state that another node tells may be overdue for a moment.
-constexpr unsigned comparison_lasts = 10;
-// One ping may pass just before the probes do again.
-constexpr unsigned filter_after = 2;
 // With the relay, where no probes between nodes would show a silent NIC.
 constexpr unsigned steps_per_watchful_question = 10;
 
@@ -77,9 +75,39 @@ void sensed_network::take(net::attached_network fresh, bool is_calm, bool keeps_
     static_cast<net::attached_network&>(facts_) = std::move(fresh);
     facts_.view.key = key_of(facts_);
     // The services take the signs of their clients away with them.
-    if (seen_.clients >= facts_.view.clients) {
-        facts_.view.clients = seen_.clients;
-        own_reason_ = seen_.reason;
+    if (seen_.clients >= sign_) {
+        sign_ = seen_.clients;
+        sign_reason_ = seen_.reason;
+    }
+}
+
+void sensed_network::follow_clients(bool is_calm) {
+    if (seen_.clients >= sign_ || !is_calm || (facts_.link.up && !facts_.has_carrier)) {
+        sign_left_ = sign_lasts;
+    } else if (sign_left_ == 0 || --sign_left_ == 0) {
+        sign_ = seen_.clients;
+        sign_reason_ = seen_.reason;
+    }
+    const auto is_stranger = [&](const net::ip_address& each) {
+        return each.is_routable_unicast() && !bans_.contains(each) && !facts_.has_storage;
+    };
+    if (!facts_.stranger || !is_stranger(*facts_.stranger)) {
+        const auto found = std::ranges::find_if(seen_.hosts, is_stranger);
+        facts_.stranger = found == seen_.hosts.end() ? std::nullopt : std::optional(*found);
+    }
+    using enum net::client_sign;
+    net::client_sign& sign = facts_.view.clients = sign_;
+    own_reason_ = sign_reason_;
+    if (is_named_ && sign != certain) {
+        sign = *is_named_ ? possible : none;
+        own_reason_ = "client_networks has " + facts_.link.name;
+    } else if (facts_.stranger && sign == none) {
+        sign = possible;
+        own_reason_ = net::stranger_text(*facts_.stranger, facts_.link.name);
+    }
+    if (sign > facts_.clients) {
+        facts_.clients = sign;
+        facts_.reason = own_reason_;
     }
 }
 
@@ -112,6 +140,9 @@ void sensed_network::hear(const std::vector<const rules::network_view*>& told,
         facts_.works_elsewhere |= theirs->state == network_state::answers;
         facts_.is_shared |= theirs->key.id != 0 && theirs->key.id == facts_.view.key.id;
         facts_.is_lit_elsewhere |= theirs->state != network_state::no_carrier;
+        if (theirs->own_address && bans_.size() < bans_most) {
+            bans_[*theirs->own_address].steps_left = ban_lasts;
+        }
         for (const rules::told_witness& each : theirs->witnesses) {
             if (each.proof == witness_proof::inside && bans_.size() < bans_most) {
                 bans_[each.address].steps_left = ban_lasts;
@@ -147,13 +178,7 @@ bool sensed_network::is_witness(const net::ip_address& address) const {
 
 void sensed_network::step(const moment& now, std::span<const answer> answers,
                           question_list& questions) {
-    if (seen_.clients >= facts_.view.clients || !now.is_calm ||
-        (facts_.link.up && !facts_.has_carrier)) {
-        sign_left_ = sign_lasts;
-    } else if (sign_left_ == 0 || --sign_left_ == 0) {
-        facts_.view.clients = seen_.clients;
-        own_reason_ = seen_.reason;
-    }
+    follow_clients(now.is_calm);
     for (auto& [address, record] : bans_) {
         record.steps_left -= now.is_calm ? 1 : 0;
     }
@@ -186,8 +211,7 @@ void sensed_network::step(const moment& now, std::span<const answer> answers,
         has_worked_ = false;
     }
     facts_.has_witness = now.is_asked && (gateways_.has_witness() || hosts_.has_witness());
-    follow_filter(now, answers, questions);
-    facts_.reach = reach(now);
+    hear_nodes(now, answers, questions);
     const bool is_silent =
         is_watched && facts_.works_elsewhere && facts_.view.state <= network_state::silent;
     facts_.silent_for = is_silent ? facts_.silent_for + 1 : 0;
@@ -207,12 +231,8 @@ void sensed_network::ask_witnesses(const moment& now, bool is_watched,
     } else {
         gateways_.rest();
     }
-    // The hosts matter without a gateway that answers, and where each room may have its own.
-    compares_for_ = now.may_be_divided ? comparison_lasts : std::max(compares_for_, 1U) - 1;
-    if (now.is_asked && (gateways_.is_empty() || gateways_.is_overdue() || compares_for_ != 0)) {
-        inquiry::moment of_hosts = asked;
-        of_hosts.compares = compares_for_ != 0;
-        hosts_.step(of_hosts, answers, questions);
+    if (now.is_asked && (gateways_.is_empty() || gateways_.is_overdue())) {
+        hosts_.step(asked, answers, questions);
     } else {
         hosts_.rest();
     }
@@ -302,49 +322,18 @@ network_state sensed_network::state() const {
     return is_lost(host) ? std::max(gateway, host) : gateway;
 }
 
-// If pings reach a node but its probes do not, a firewall drops by protocol. It may drop the
-// clients' packets too, whatever the witnesses answer. The reply may come over the ring.
-void sensed_network::follow_filter(const moment& now, std::span<const answer> answers,
-                                   question_list& questions) {
-    if (!now.missed_node) {
-        missed_for_ = pings_passed_ = 0;
-        return;
-    }
-    pings_passed_ += std::ranges::any_of(answers,
-                                         [&](const answer& each) {
-                                             return each.kind == question_kind::ping &&
-                                                    each.address == *now.missed_node;
-                                         })
-                         ? 1
-                         : 0;
-    // Each ping into the void makes the kernel ask by ARP, so there are few.
-    const unsigned period = missed_for_ < steps_per_watchful_question ? 2 : inquiry::ping_lasts;
-    if (compares_for_ != 0 && now.is_asked && pings_passed_ < filter_after &&
-        missed_for_++ % period == 0) {
-        questions.add({question_kind::ping, facts_.link.index, *now.missed_node});
-    }
-}
-
-// A firewall, or a router that is down, shows neither that clients are served nor that none is.
-rules::client_reach sensed_network::reach(const moment& now) const {
-    using enum rules::client_reach;
-    if (!facts_.has_carrier) {
-        return lost;
-    }
-    if (has_lost_settings()) {
-        return unknown;
-    }
-    if (!facts_.has_witness) {
-        return now.reaches_node ? served : by_carrier;
-    }
-    if ((gateways_.is_empty() ? hosts_ : gateways_).answers_since_doubt()) {
-        // Each of two rooms may have a router that answers.
-        const bool is_divided =
-            now.misses_qnetd || (compares_for_ != 0 && hosts_.misses_told_witness());
-        return is_divided || pings_passed_ >= filter_after ? unknown : served;
-    }
-    return facts_.view.state == network_state::silent && has_worked_ && !now.reaches_node ? lost
-                                                                                          : unknown;
+void sensed_network::hear_nodes(const moment& now, std::span<const answer> answers,
+                                question_list& questions) {
+    const bool is_silent = facts_.view.state == network_state::silent;
+    const auto& own = facts_.view.own_address;
+    facts_.contact = {facts_.has_carrier, !has_lost_settings(),
+                      is_silent && has_worked_ && gateways_.has_proof(witness_proof::arp)};
+    facts_.contact.heard =
+        hearing_.step({facts_.link.index, own ? std::optional(own->family) : std::nullopt,
+                       facts_.cluster_link.has_value(),
+                       gateways_.answers_since_doubt() && gateways_.has_proof(witness_proof::ping),
+                       is_silent, facts_.has_carrier},
+                      now.missed, answers, questions);
 }
 
 void sensed_network::write_view() {
@@ -352,6 +341,13 @@ void sensed_network::write_view() {
     view.state = state();
     const bool by_gateway = !gateways_.is_empty() && !is_lost(gateways_.state());
     view.answered_percent = (by_gateway ? gateways_ : hosts_).answered_percent();
+    view.has_storage = facts_.has_storage;
+    // A virtual IP comes after the node's own address.
+    const auto own = std::ranges::min_element(facts_.addresses, {}, [&](const auto& each) {
+        return std::tuple(!each.is_routable_unicast(), !facts_.fixed.contains(each), each.family);
+    });
+    const bool has_own = own != facts_.addresses.end() && own->is_routable_unicast();
+    view.own_address = has_own ? std::optional(*own) : std::nullopt;
     view.witnesses.clear();
     // Only while another node names it, so that few addresses need room.
     for (const rules::told_witness& each : told_) {

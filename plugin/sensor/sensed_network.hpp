@@ -5,6 +5,8 @@
 
 #include "plugin/net/network_use.hpp"
 #include "plugin/sensor/inquiry.hpp"
+#include "plugin/sensor/node_hearing.hpp"
+#include "plugin/sensor/own_network.hpp"
 #include "plugin/sensor/relay_proof.hpp"
 
 namespace diskhb::ringd {
@@ -21,7 +23,8 @@ struct network_facts : net::attached_network {
     unsigned silent_for = 0;        // see port_signs
     relay_state relay = relay_state::off;
     bool has_witness = false;
-    rules::client_reach reach = rules::client_reach::unknown;  // by this NIC, without the relay
+    std::optional<net::ip_address> stranger{};  // a host that is no node, and was once seen there
+    rules::network_contact contact{};
 };
 
 class sensed_network {
@@ -35,10 +38,7 @@ class sensed_network {
         bool is_asked = true;
         bool has_relay = false;
         bool is_new_doubt = false;
-        bool reaches_node = false;    // another node answers the probes on this network
-        bool may_be_divided = false;  // a node that is missed there says that it is answered too
-        bool misses_qnetd = false;    // which lies behind this network, and answered before
-        std::optional<net::ip_address> missed_node{};  // its probes fail on this network
+        std::vector<missed_node> missed{};  // must be heard, if the network may have clients
     };
     struct relay_moment {
         bool is_relayed = false;
@@ -48,6 +48,10 @@ class sensed_network {
 
     // `keeps_link`: no interface has the address of this network's link of Corosync any more.
     void take(net::attached_network fresh, bool is_calm, bool keeps_link);
+    // What an earlier diskhbd has seen.
+    void remember(const net::ip_address& stranger) { facts_.stranger = stranger; }
+    // With `client_networks`, the owner's word replaces all guesses.
+    void set_named(std::optional<bool> is_named) { is_named_ = is_named; }
     // What the other nodes say about this network.
     void hear(const std::vector<const rules::network_view*>& told, const net::host_network& host);
     // An ARP answer has shown that this witness is this node, or its guest.
@@ -58,6 +62,7 @@ class sensed_network {
 
     const network_facts& facts() const noexcept { return facts_; }
     bool is_witness(const net::ip_address& address) const;
+    bool has_gateway() const noexcept { return !gateways_.is_empty(); }
 
   private:
     struct ban_record {
@@ -73,24 +78,24 @@ class sensed_network {
     rules::network_state state() const;
     void ask_witnesses(const moment& now, bool is_watched, std::span<const answer> answers,
                        question_list& questions);
-    void follow_filter(const moment& now, std::span<const answer> answers,
-                       question_list& questions);
-    rules::client_reach reach(const moment& now) const;
+    void follow_clients(bool is_calm);
+    void hear_nodes(const moment& now, std::span<const answer> answers, question_list& questions);
     void write_view();
 
     network_facts facts_;
-    net::attached_network seen_;  // by the last reading alone
+    net::attached_network seen_;                      // by the last reading alone
+    net::client_sign sign_ = net::client_sign::none;  // it outlasts seen_.clients
+    std::string sign_reason_;
     std::string own_reason_;
+    std::optional<bool> is_named_;
     unsigned sign_left_ = 0;
     bool is_faulty_ = false;
-    unsigned compares_for_ = 0;  // steps for which the hosts are asked beside the gateway
-    unsigned missed_for_ = 0;
-    unsigned pings_passed_ = 0;  // to a node whose probes do not
-    bool has_worked_ = false;    // until the doubt began, so that a silence is news
+    bool has_worked_ = false;  // until the doubt began, so that a silence is news
     std::vector<rules::told_witness> told_;
     std::map<net::ip_address, ban_record> bans_;
     inquiry gateways_{inquiry::role::gateways};
     inquiry hosts_{inquiry::role::hosts};
+    node_hearing hearing_;
     relay_proof proof_;
 };
 

@@ -5,6 +5,7 @@
 #include <linux/rtnetlink.h>
 #include <sys/socket.h>
 
+#include <random>
 #include <system_error>
 
 #include "plugin/net/bound_sockets.hpp"
@@ -22,11 +23,12 @@ owned_fd link_events() {
 
 }  // namespace
 
-sensor::sensor(const daemon_config& config, net::netlink& kernel, bool served_nodes_alone)
+sensor::sensor(const daemon_config& config, net::netlink& kernel,
+               const daemon::network_record& former)
     : config_(config),
       kernel_(kernel),
       events_(link_events()),
-      core_(config, lookups(), served_nodes_alone) {
+      core_(config, lookups(), former, std::random_device()()) {
     for (const route_config& route : config.routes) {
         const int error = (route.probe.family == net::ip_family::v4 ? pings_ : pings6_).error();
         if (error != 0 && route.user(config.node_id) != nullptr) {
@@ -116,6 +118,9 @@ std::vector<answer> sensor::answers() {
     for (const auto& [index, who] : neighbours_.answers()) {
         all.push_back({question_kind::arp, index, who.address, 0, who.mac});
     }
+    for (const auto& [index, call_sign] : frames_.heard()) {
+        all.push_back({question_kind::frame, index, {}, call_sign});
+    }
     for (const net::ping_socket* const socket : {&pings_, &pings6_}) {
         for (const auto& each : socket->replies()) {
             all.push_back({question_kind::ping, each.interface_index, each.other, each.token});
@@ -140,7 +145,9 @@ std::vector<answer> sensor::relayed_answers() {
 
 void sensor::ask(const outgoing_question& one) {
     const net::ip_family family = one.address.family;
-    if (one.kind == question_kind::ping) {
+    if (one.kind == question_kind::frame) {
+        frames_.send(one.interface_index, one.token);
+    } else if (one.kind == question_kind::ping) {
         (family == net::ip_family::v4 ? pings_ : pings6_)
             .send({one.interface_index, one.address, one.token}, one.sender, one.identifier);
     } else if (one.kind == question_kind::arp && one.sender) {

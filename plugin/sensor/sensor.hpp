@@ -6,6 +6,7 @@
 
 #include <mutex>
 
+#include "plugin/net/frame_socket.hpp"
 #include "plugin/net/neighbour_socket.hpp"
 #include "plugin/net/ping_socket.hpp"
 #include "plugin/sensor/forwarding_watch.hpp"
@@ -17,9 +18,9 @@ namespace diskhb::ringd {
 
 class sensor {
   public:
-    // The references must outlive the sensor. `served_nodes_alone`: for an earlier diskhbd. Throws
-    // setup_error if the gateway of a route cannot be pinged.
-    sensor(const daemon_config& config, net::netlink& kernel, bool served_nodes_alone);
+    // The references must outlive the sensor. Throws setup_error if the gateway
+    // of a route cannot be pinged.
+    sensor(const daemon_config& config, net::netlink& kernel, const daemon::network_record& former);
 
     struct relay_way {
         std::map<int, relay_state> relayed{};  // see relay_input
@@ -46,6 +47,7 @@ class sensor {
     host_reader reader_{kernel_};
     owned_fd events_;
     net::neighbour_socket neighbours_;
+    net::frame_socket frames_;
     net::ping_socket pings_{net::ip_family::v4};
     net::ping_socket pings6_{net::ip_family::v6};
     relay_way relay_;

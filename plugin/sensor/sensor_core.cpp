@@ -78,7 +78,9 @@ void sensor_core::judge(const peer_states& peers, host_reading reading) {
     input.may_ask = reading.may_ask;
     input.relay = relay_in(reading);
     questions_.begin_step();
+    host_.name_clients(config_.paths.client_networks);
     static_cast<host_states&>(own_) = host_.step(input, questions_);
+    own_.summary.call_sign = call_sign_;
 }
 
 std::vector<outgoing_question> sensor_core::finish(std::chrono::steady_clock::time_point now) {
@@ -170,6 +172,10 @@ std::optional<outgoing_question> sensor_core::address(const question& one) const
         return std::nullopt;
     }
     outgoing_question out{one};
+    if (one.kind == question_kind::frame) {
+        out.token = call_sign_;
+        return out;
+    }
     if (one.kind == question_kind::relayed_ping) {
         // The probe is forced into the ring. A service's packets get there only by a route to the
         // NIC.

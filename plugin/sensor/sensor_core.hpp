@@ -41,9 +41,10 @@ std::set<std::string> interfaces_of_rings(const daemon_config& config);
 
 class sensor_core {
   public:
-    // `config` must outlive the core. `served_nodes_alone`: for an earlier diskhbd.
-    sensor_core(const daemon_config& config, kernel_lookups kernel, bool served_nodes_alone)
-        : config_(config), kernel_(std::move(kernel)), host_(served_nodes_alone) {}
+    // `config` must outlive the core. `call_sign` is random.
+    sensor_core(const daemon_config& config, kernel_lookups kernel,
+                const daemon::network_record& former, std::uint32_t call_sign)
+        : config_(config), kernel_(std::move(kernel)), call_sign_(call_sign), host_(former) {}
 
     // See relay_input::relayed.
     void take_relayed(std::map<int, relay_state> relayed) { relayed_ = std::move(relayed); }
@@ -74,6 +75,7 @@ class sensor_core {
 
     const daemon_config& config_;
     kernel_lookups kernel_;
+    std::uint32_t call_sign_;
     std::map<int, relay_state> relayed_;
     net::link_addresses links_;
     own_states own_;

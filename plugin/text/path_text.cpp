@@ -14,7 +14,7 @@ namespace {
 std::string services_text(const control::services_status& services) {
     if (services.closes.value_or(false)) {
         const auto doubt = services.no_evidence.value_or("");
-        return fmt::format("the ring closes in a split, unless all clients are still served{}{}",
+        return fmt::format("the ring closes in a split, unless a failover would help no client{}{}",
                            doubt.empty() ? "" : "; this node could not show that: ", doubt);
     }
     if (services.rule == "close" || services.rule == "move") {
@@ -60,6 +60,24 @@ std::string choices_text(std::span<const control::node_path_status> paths) {
         return texts.empty() ? std::string() : texts.front();
     }
     return fmt::format("{} (and {} more in diskhb status -v)", texts.front(), texts.size() - 1);
+}
+
+std::string forecast_table(const std::optional<control::ring_daemon_status>& status) {
+    if (!status || !status->paths || !status->paths->services) {
+        return {};
+    }
+    const auto rows =
+        status->paths->services->forecast.value_or(std::vector<control::forecast_row>());
+    std::size_t width = 0;
+    for (const auto& row : rows) {
+        width = std::max(width, row.fault.size());
+    }
+    std::string text = rows.empty() ? "" : "What happens if\n";
+    for (const auto& row : rows) {
+        text += fmt::format("  {:{}}  {}: {}\n", row.fault, width,
+                            row.moves_nothing ? "nothing moves" : "as without diskhb", row.reason);
+    }
+    return text;
 }
 
 std::string path_lines(const control::paths_status& paths) {

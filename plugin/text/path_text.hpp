@@ -21,6 +21,9 @@ std::string choice_text(const control::node_path_status& path);
 // The first choice_text() that is not empty, and the number of the others, in one line.
 std::string choices_text(std::span<const control::node_path_status> paths);
 
+// What would happen in each fault; empty if diskhbd does not tell.
+std::string forecast_table(const std::optional<control::ring_daemon_status>& status);
+
 // The section of `diskhb status` and `diskhb top`.
 std::string path_lines(const control::paths_status& paths);
 

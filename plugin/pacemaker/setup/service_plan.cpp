@@ -62,14 +62,13 @@ word_list price_of_closing(const plan_facts& input, const ringd::path_rules& rul
     word_list price{
         fmt::format("If the network fails but clients still reach {}, nothing moves.",
                     input.master ? "the HA guests" : "the services"),
-        fmt::format("If not, or in doubt, the ring closes within 2 s, and {} acts as today.",
+        fmt::format("If not, or in doubt, the ring shuts at once, and {} acts as today.",
                     input.master                                           ? "the watchdog"
                     : input.pacemaker.cib.empty() && !input.pacemaker.runs ? "the cluster"
                                                                            : "Pacemaker"),
-        fmt::format("After a reboot of the switch, the ring waits {:.1f} s for each further port.",
-                    wait_s),
-        fmt::format("A later port delays the failover by that wait, {:.1f} s again, and a stop.",
-                    wait_s)};
+        fmt::format(
+            "If a port stays down after a reboot of the switch, the failover is {:.1f} s later.",
+            wait_s)};
     if (rules.arbiter == ringd::quorum_arbiter::disk && rules.all_votes() % 2 == 0) {
         price.emplace_back("If diskhb cannot tell which half the clients reach, both stay joined.");
     }
@@ -143,8 +142,9 @@ void describe_services(const plan_facts& input, const ringd::path_rules& rules, 
     } else if (planned_service_rule(input).empty() && plan.new_conf != input.conf_text &&
                is_first_setup(input)) {
         plan.price.emplace_back(
-            "If the network fails, no node leaves, and services stay (see services in "
-            "diskhb.toml(5)).");
+            "No node leaves with its network, unless a node has a virtual IP or a guest.");
+        plan.price.emplace_back(
+            R"(If other services must fail over, set services = "close" in diskhb.toml.)");
     }
     if (input.pacemaker.runs && !input.wish.is_repair() && !input.wish.without_agents &&
         does_without_agents(input)) {

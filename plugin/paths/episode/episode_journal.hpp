@@ -5,7 +5,7 @@
 #include <span>
 
 #include "plugin/paths/episode/sign.hpp"
-#include "plugin/paths/policy/closing_policy.hpp"
+#include "plugin/paths/policy/gate.hpp"
 #include "plugin/ring/change_log.hpp"
 
 namespace diskhb::ringd {

@@ -101,6 +101,7 @@ path_config read_paths(daemon::toml_section section, const nodelist_facts& facts
     paths.must_avoid_faulty_network =
         paths.avoids_faulty_network && section.has("avoid_faulty_network");
     paths.rules.services = read_service_rule(section);
+    paths.client_networks = section.texts("client_networks").value_or(std::vector<std::string>());
     section.refuse_unknown_keys();
     find_arbiter(conf, paths);
     if (paths.avoids_faulty_network) {
@@ -115,8 +116,8 @@ path_config read_paths(daemon::toml_section section, const nodelist_facts& facts
 }
 
 path_config read_host_paths(daemon::toml_section section, const nodelist_facts& facts) {
-    for (const char* const key :
-         {"avoid_faulty_network", "cut_off_after_s", "max_on_ring_s", "relay", "stop_deadline_s"}) {
+    for (const char* const key : {"avoid_faulty_network", "client_networks", "cut_off_after_s",
+                                  "max_on_ring_s", "relay", "stop_deadline_s"}) {
         if (section.has(key)) {
             section.fail(key, "needs Corosync; delete this key, or [cluster]");
         }

@@ -26,6 +26,7 @@ struct path_config {
     link_set tapped = 0;    // the network links whose lost packets are copied
     net::knet_traits knet;  // only how it encrypts
     path_rules rules;
+    std::vector<std::string> client_networks;  // interfaces; empty: diskhbd finds them
     std::string qnetd_host;
     std::optional<net::ip_address> qnetd;  // if that is a name, diskhbd resolves it later
     std::uint16_t qnetd_port = 5403;

@@ -19,9 +19,10 @@ constexpr const char* name_of(service_rule rule) noexcept {
     return std::array{"", "move", "stay", "close"}[static_cast<std::size_t>(rule)];
 }
 
-// A missing key means what the set-up writes. Without a manager, nothing would move a service.
-constexpr service_rule rule_in_force(service_rule written, bool has_manager) noexcept {
-    return written == service_rule::unset && has_manager ? service_rule::close : written;
+// A missing key means what the set-up writes. `has_services`: a manager, a virtual IP or a guest
+// has been seen. Otherwise the only service is the membership.
+constexpr service_rule rule_in_force(service_rule written, bool has_services) noexcept {
+    return written == service_rule::unset && has_services ? service_rule::close : written;
 }
 
 // Whether this host is one of Proxmox VE, where only HA guests fail over.
@@ -41,6 +42,19 @@ struct path_rules {
 
     bool may_close() const noexcept {
         return services == service_rule::close || services == service_rule::move;
+    }
+
+    // Whether the ring may carry a split only with a proof.
+    bool needs_proof(proxmox_state proxmox) const noexcept {
+        return may_close() && proxmox != proxmox_state::idle;
+    }
+    // Whether it may do so only together with all traffic between the nodes.
+    bool needs_all_subnets(proxmox_state proxmox) const noexcept {
+        return may_close() && proxmox == proxmox_state::none;
+    }
+    // With "move", the owner knows of clients that the relay cannot carry. Guests are such clients.
+    bool counts_relay(proxmox_state proxmox) const noexcept {
+        return services != service_rule::move && proxmox == proxmox_state::none;
     }
 
     unsigned votes_of(const std::vector<std::uint32_t>& side) const {

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "plugin/paths/policy/likeness.hpp"
+
 namespace diskhb::ringd {
 
 namespace {
@@ -48,16 +50,21 @@ bool is_quorate(const network_side& side, const path_rules& settings, const clus
     return count.needed != 0 && votes >= count.needed;
 }
 
-// With "move", the owner knows of clients that the relay cannot carry.
-rules::client_reach own_reach(const path_rules& settings, const path_input& input) noexcept {
-    const rules::own_network& own = input.network;
-    if (input.proxmox == proxmox_state::with_ha_guests) {
-        return own.of_guests;
+closing_cause cause_in(const partition_map& found, std::uint32_t peer_id, peer_case is) noexcept {
+    switch (is == peer_case::unheard ? split_verdict::whole : found.verdict) {
+        case split_verdict::unserved:
+            return {closing_reason::unserved, found.node_id};
+        case split_verdict::no_evidence:
+            return {closing_reason::no_evidence, found.node_id};
+        case split_verdict::uncarried_subnet:
+            return {closing_reason::uncarried_subnet, found.node_id};
+        case split_verdict::whole:
+        case split_verdict::nodes_are_alike:
+        case split_verdict::none_has_quorum:
+            break;
     }
-    if (own.is_relayed && settings.services == service_rule::move) {
-        return std::min(own.of_services, rules::client_reach::unknown);
-    }
-    return own.of_services;
+    return {is == peer_case::closes ? closing_reason::by_other : closing_reason::no_evidence,
+            peer_id};
 }
 
 duplicate_reason judge_duplicates(const peer_sight& peer, bool have_receipts,
@@ -82,8 +89,22 @@ bool peer_sight::is_running() const noexcept {
            (silent_for && *silent_for < path_policy::stumble && unanswered_for > 2 * *silent_for);
 }
 
-void path_policy::resume(const closing_policy::memory& former, const blame& blamed, time now) {
-    closing_.resume(former, now);
+path_policy::memory path_policy::remembered() const {
+    memory kept{had_network_};
+    for (const auto& [node_id, state] : states_) {
+        if (state.gate.state() == gate_state::closed) {
+            kept.cause = state.gate.cause();
+            kept.closed.insert(node_id);
+        }
+    }
+    return kept;
+}
+
+void path_policy::resume(const memory& former, const blame& blamed, time now) {
+    for (const std::uint32_t node_id : former.closed) {
+        states_.try_emplace(node_id, now).first->second.gate = gate(former.cause);
+    }
+    arrival_ = arrival_policy(now);
     blame_.resume(blamed);
     had_network_ = former.had_network;
     decision_.blamed.is_cut_off = blamed.is_cut_off;
@@ -91,7 +112,7 @@ void path_policy::resume(const closing_policy::memory& former, const blame& blam
 
 const path_decision& path_policy::step(const path_rules& rules, const path_input& input, time now) {
     const moment at{rules, input, now, now - last_step_.value_or(now),
-                    needs_evidence(rules, input.proxmox)};
+                    rules.needs_proof(input.proxmox)};
     last_step_ = now;
     decision_.needs_evidence = at.needs_evidence;
     const auto is_removed = [&](const auto& each) {
@@ -114,7 +135,10 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
         }
     }
     const cluster_map map(rules.node_id, views);
-    follow_closing(at, map, view);
+    follow_gates(at, view);
+    is_ring_needed_ = std::ranges::none_of(map.sides(), [&](const network_side& side) {
+        return is_quorate(side, rules, map, input.votes);
+    });
     for (std::size_t index = 0; index < input.peers.size(); ++index) {
         view.entries[index].ring = offer_to(at, input.peers[index]);
     }
@@ -139,6 +163,11 @@ void path_policy::follow_ring(const moment& at, const peer_sight& peer, peer_sta
     const time token = at.rules.token;
     state.is_present = peer.silent_for && *peer.silent_for < patience(token);
     state.has_network = peer.up != 0;
+    // Only while the others are reached does the loss of its link show that it has gone.
+    const bool is_overdue = at.now - state.known_at >= patience(token);
+    state.lacks_ring =
+        !state.is_present && is_overdue &&
+        (state.has_network || (state.lacks_ring && decision_.split != split_verdict::whole));
     if (!peer.silent_for || *peer.silent_for >= stumble) {
         state.steady_since = at.now;
     }
@@ -214,25 +243,40 @@ bool path_policy::is_reached(const moment& at, const peer_sight& peer) {
     }
     const reach_reason reason = judge_reach(at, peer, state);
     decision_.peers[peer.node_id].reasons.reach = reason;
+    state.is_lost = !reaches(reason) && (state.is_lost || peer.unanswered_for >= gate::loss_after);
     if (reaches(reason)) {
         state.reached_at = at.now;
     }
     return reaches(reason);
 }
 
+// A ring that opened before knet has the link would renew a token that is lost in the control.
+bool path_policy::is_steady_again(const moment& at, const peer_sight& peer,
+                                  const peer_state& state) const {
+    if (state.gate.has_carried()) {
+        return peer.fluent != 0 || peer.lossy == 0;
+    }
+    const bool needs_link = at.input.has_corosync && state.gate.is_waiting();
+    return (peer.fluent & (needs_link ? peer.up : ~0U)) != 0;
+}
+
 reach_reason path_policy::judge_reach(const moment& at, const peer_sight& peer,
-                                      const peer_state& state) {
+                                      const peer_state& state) const {
     // knet takes seconds to notice a lost carrier. Answers are fresh, and may come by another port.
     const bool has_carrier = at.input.network.port != port_state::no_carrier;
     const reach_reason lost = has_carrier ? reach_reason::silent : reach_reason::no_carrier;
     if (at.needs_evidence) {
-        // A close can be undone, so it need not wait for knet. But if knet keeps the link for
+        // A shut ring can open again, so it need not wait for knet. But if knet keeps the link for
         // longer than it keeps a new one that has failed, only the probes are blocked.
-        const bool trusts_knet = has_carrier && (peer.unanswered_for < falter ||
-                                                 peer.unanswered_for > 5 * at.rules.token);
-        const unsigned working = peer.answering | (trusts_knet ? peer.up : 0U);
+        const bool only_probes_fail = peer.unanswered_for > 5 * at.rules.token;
+        const bool is_recent = peer.unanswered_for < gate::loss_after;
+        const bool trusts_knet = has_carrier && (is_recent || only_probes_fail);
+        const unsigned working = (is_recent ? peer.answering : 0U) | (trusts_knet ? peer.up : 0U);
         if (working == 0) {
             return lost;
+        }
+        if (state.is_lost && !only_probes_fail && !is_steady_again(at, peer, state)) {
+            return reach_reason::not_steady;
         }
         if ((working & ~state.heavy_loss) == 0) {
             return reach_reason::heavy_loss;
@@ -251,9 +295,25 @@ reach_reason path_policy::judge_reach(const moment& at, const peer_sight& peer,
     return answering != 0 ? reach_reason::answers : reach_reason::link_is_up;
 }
 
-void path_policy::weigh_partitions(const moment& at, const path_view& view, closing_input& input) {
+ring_gate path_policy::gate_to(std::uint32_t node_id) const {
+    const gate_state state = states_.at(node_id).gate.state();
+    if (state >= gate_state::suspended) {
+        return state == gate_state::closed ? ring_gate::closed : ring_gate::suspended;
+    }
+    return arrival_.is_arriving() ? ring_gate::arriving : ring_gate::open;
+}
+
+ring_gate path_policy::own_gate() const {
+    ring_gate furthest = arrival_.is_arriving() ? ring_gate::arriving : ring_gate::open;
+    for (const auto& [node_id, state] : states_) {
+        furthest = std::max(furthest, gate_to(node_id));
+    }
+    return furthest;
+}
+
+std::pair<view_map, view_map> path_policy::views_of(const moment& at, const path_view& view) const {
     view_map running{{at.rules.node_id, &view}};
-    view_map joined = running;  // the ring joins them now, or would if this node opened it
+    view_map joined = running;
     for (const peer_sight& peer : at.input.peers) {
         // Without a view, only knet's link over the ring shows that it has a Corosync.
         if (!at.input.has_corosync || !peer.is_running() || !(peer.view || peer.is_ring_sound)) {
@@ -261,57 +321,133 @@ void path_policy::weigh_partitions(const moment& at, const path_view& view, clos
         }
         const path_view* const theirs = peer.view ? &*peer.view : nullptr;
         running.emplace(peer.node_id, theirs);
-        const ring_gate to_it = closing_.gate_to(peer.node_id);
+        const ring_gate to_it = gate_to(peer.node_id);
         const bool is_waiting =
             split_report_of(theirs).gate == ring_gate::arriving && to_it != ring_gate::arriving;
         if (!is_waiting && to_it != ring_gate::closed) {
             joined.emplace(peer.node_id, theirs);
         }
     }
-    const cluster_map partitions(at.rules.node_id, running, &path_entry::is_reached);
-    for (const peer_sight& peer : at.input.peers) {
-        if (joined.contains(peer.node_id) &&
-            !std::ranges::binary_search(partitions.own_side(), peer.node_id)) {
-            input.apart.insert(peer.node_id);
-            if (gate_of(peer, at.rules.node_id) == ring_gate::closed) {
-                input.closed_by.insert(peer.node_id);
-            }
-        }
-    }
-    const bool counts_subnets = needs_all_subnets(at.rules, at.input.proxmox);
-    if (!input.apart.empty()) {
-        input.evidence =
-            weigh_split(at.rules, joined, at.input.votes, decision_.blamed, counts_subnets);
-    }
-    evidence_ = weigh_split(at.rules, running, at.input.votes, decision_.blamed, counts_subnets);
+    return {std::move(running), std::move(joined)};
 }
 
-void path_policy::follow_closing(const moment& at, const cluster_map& map, path_view& view) {
+void path_policy::add_standings(const moment& at, const view_map& joined, path_view& view) {
     const rules::own_network& own = at.input.network;
-    view.report = own.report;
-    if (view.report) {
-        view.report->split = {own_reach(at.rules, at.input), closing_.gate(),
-                              own.has_uncarried_subnet};
-    }
-    closing_input input{.proxmox = at.input.proxmox,
-                        .has_corosync = at.input.has_corosync,
-                        .is_quorate = at.input.votes.is_quorate,
-                        .is_drill = at.input.is_drill};
-    for (const peer_sight& peer : at.input.peers) {
-        input.hears_others |= states_.at(peer.node_id).is_present;
-        if (view.find(peer.node_id)->is_reached) {
-            input.reached.insert(peer.node_id);
+    const bool counts_relay = at.rules.counts_relay(at.input.proxmox);
+    std::set<std::uint32_t> apart;
+    for (const auto& [node_id, choice] : decision_.peers) {
+        if (choice.is_apart) {
+            apart.insert(node_id);
         }
     }
-    weigh_partitions(at, view, input);
-    decision_.split = input.evidence.verdict;
-    decision_.reasons = closing_.step(at.rules, input, at.now, at.passed);
-    if (view.report && view.report->split) {
-        view.report->split->gate = closing_.gate();
+    for (std::size_t index = 0; view.report && index < view.report->networks.size(); ++index) {
+        view.report->networks[index].stands = own_standing(own, index, joined, apart, counts_relay);
     }
-    is_ring_needed_ = std::ranges::none_of(map.sides(), [&](const network_side& side) {
-        return is_quorate(side, at.rules, map, at.input.votes);
+}
+
+// `joined` is empty if those nodes are in one partition.
+partition_map path_policy::judge_split(const moment& at, const view_map& running,
+                                       const view_map& joined) {
+    const auto map_for = [&](const view_map& views) {
+        return map_of(at.rules, views, at.input.votes, decision_.blamed, at.input.proxmox);
+    };
+    const tie_rank former = std::exchange(partitions_, map_for(running)).rank;
+    // A port that flaps looks sound while it is up.
+    const bool is_shut = std::ranges::any_of(states_, [&](const auto& each) {
+        return running.contains(each.first) && each.second.gate.state() >= gate_state::held;
     });
+    if (is_shut && partitions_.rank <= tie_rank::unranked && former > tie_rank::unranked) {
+        partitions_.rank = former;
+    }
+    partition_map found = joined.empty()      ? partition_map()
+                          : joined == running ? partitions_
+                                              : map_for(joined);
+    const auto unseen =
+        std::ranges::find_if(states_, [](const auto& each) { return each.second.lacks_ring; });
+    if (is_proven(found.verdict) && unseen != states_.end()) {
+        found.verdict = split_verdict::no_evidence;
+        found.node_id = unseen->first;
+    }
+    return found;
+}
+
+peer_case path_policy::case_of(const moment& at, const peer_sight& peer, const partition_map& found,
+                               const view_map& running) const {
+    const peer_choice& choice = decision_.peers.at(peer.node_id);
+    const bool is_reached = reaches(choice.reasons.reach);
+    const bool is_closed = gate_to(peer.node_id) == ring_gate::closed;
+    if (is_reached && (is_closed || !choice.is_apart)) {
+        return peer_case::reached;
+    }
+    if (!at.needs_evidence || at.input.is_drill) {
+        return peer_case::joined;
+    }
+    if (choice.is_apart && gate_of(peer, at.rules.node_id) == ring_gate::closed) {
+        return peer_case::closes;
+    }
+    const auto theirs = running.find(peer.node_id);
+    if (arrival_.is_arriving() ||
+        (theirs != running.end() && split_report_of(theirs->second).gate == ring_gate::arriving)) {
+        return peer_case::arrives;
+    }
+    if (theirs == running.end()) {
+        return peer_case::unheard;
+    }
+    if (!choice.is_apart) {
+        return peer_case::joined;
+    }
+    if (is_proven(found.verdict)) {
+        return peer_case::proven;
+    }
+    // The disk would give its vote to either half, and so perhaps to the one without clients.
+    const bool is_toss =
+        at.rules.arbiter == quorum_arbiter::disk && partitions_.rank == tie_rank::unranked &&
+        found.verdict != split_verdict::uncarried_subnet &&
+        (peer.unanswered_for >= ranked_after || choice.reasons.is == peer_case::unranked);
+    return is_toss ? peer_case::unranked : peer_case::unproven;
+}
+
+void path_policy::follow_gates(const moment& at, path_view& view) {
+    const path_input& input = at.input;
+    view.report = input.network.report;
+    if (view.report) {
+        view.report->split = {own_gate(), input.network.has_uncarried_subnet,
+                              input.network.call_sign};
+    }
+    const auto [running, joined] = views_of(at, view);
+    const cluster_map sides(at.rules.node_id, running, &path_entry::is_reached);
+    bool is_split = false;
+    bool hears_others = false;
+    for (auto& [node_id, choice] : decision_.peers) {
+        choice.is_apart =
+            joined.contains(node_id) && !std::ranges::binary_search(sides.own_side(), node_id);
+        is_split |= choice.is_apart;
+        hears_others |= states_.at(node_id).is_present;
+    }
+    add_standings(at, joined, view);
+    const partition_map found = judge_split(at, running, is_split ? joined : view_map());
+    decision_.split = found.verdict;
+    decision_.arrival = arrival_.step(
+        {at.rules.may_close(), at.needs_evidence, input.has_corosync, input.votes.is_quorate,
+         std::ranges::any_of(view.entries, &path_entry::is_reached), hears_others, input.is_drill,
+         is_proven(found.verdict)},
+        at.now, at.passed);
+
+    const bool never_closes = input.is_drill || at.rules.services == service_rule::stay ||
+                              input.proxmox == proxmox_state::idle;
+    for (const peer_sight& peer : input.peers) {
+        gate& to_it = states_.at(peer.node_id).gate;
+        const peer_case is = case_of(at, peer, found, running);
+        decision_.peers.at(peer.node_id).reasons.is = is;
+        if (never_closes || (!at.needs_evidence && to_it.state() != gate_state::closed)) {
+            to_it = {};
+        } else {
+            to_it.step(at.rules, is, cause_in(found, peer.node_id, is), at.passed);
+        }
+    }
+    if (view.report && view.report->split) {
+        view.report->split->gate = own_gate();
+    }
 }
 
 void path_policy::follow_blame(const moment& at, path_view& view) {
@@ -345,14 +481,14 @@ takeover_reason path_policy::judge_takeover(const moment& at) const {
     if (!at.input.votes.is_quorate && at.input.votes.of_device == 0) {
         return takeover_reason::no_quorum;
     }
-    if (!at.needs_evidence && closing_.gate() != ring_gate::closed) {
+    if (!at.needs_evidence && own_gate() != ring_gate::closed) {
         return takeover_reason::never_closes;
     }
-    if (evidence_.rank != tie_rank::better) {
+    if (partitions_.rank != tie_rank::better) {
         return takeover_reason::not_better;
     }
-    return closing_.gate() == ring_gate::arriving ? takeover_reason::arriving
-                                                  : takeover_reason::better_half;
+    return own_gate() == ring_gate::arriving ? takeover_reason::arriving
+                                             : takeover_reason::better_half;
 }
 
 ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer) {
@@ -370,7 +506,7 @@ ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer) {
 
 offer_reason path_policy::judge_offer(const moment& at, const peer_sight& peer) const {
     const peer_state& state = states_.at(peer.node_id);
-    if (closing_.gate_to(peer.node_id) == ring_gate::closed) {
+    if (gate_to(peer.node_id) == ring_gate::closed) {
         return offer_reason::closed;
     }
     if (!peer.silent_for && at.now - state.known_at < patience(at.rules.token)) {
@@ -385,7 +521,7 @@ offer_reason path_policy::judge_offer(const moment& at, const peer_sight& peer) 
 void path_policy::choose_gate(const moment& at, const peer_sight& peer) {
     const peer_state& state = states_.at(peer.node_id);
     peer_choice& choice = decision_.peers[peer.node_id];
-    ring_gate own = closing_.gate_to(peer.node_id);
+    ring_gate own = gate_to(peer.node_id);
     if (own < ring_gate::suspended) {
         // knet could join the cluster before this daemon notices that Corosync has started.
         const bool waits = own == ring_gate::arriving || !at.input.has_corosync;
@@ -394,13 +530,16 @@ void path_policy::choose_gate(const moment& at, const peer_sight& peer) {
     const ring_gate theirs = state.is_present ? gate_of(peer, at.rules.node_id) : ring_gate::open;
     choice.gate = std::max(own, theirs);
     choice.cause = own > ring_gate::arriving && own >= theirs
-                       ? closing_.cause()
+                       ? state.gate.cause()
                        : closing_cause{theirs == ring_gate::open ? closing_reason::none
                                                                  : closing_reason::by_other,
                                        peer.node_id};
-    choice.opens_in = closing_.opens_in(peer.node_id);
+    choice.opens_in = state.gate.opens_in();
     const bool keeps_out = own == ring_gate::arriving && at.needs_evidence && at.input.has_corosync;
     choice.is_shut = keeps_out || theirs != ring_gate::open || own >= ring_gate::suspended;
+    choice.holds_back = state.gate.state() != gate_state::open;
+    // With a link, knet takes data that it would drop in the control.
+    choice.keeps_link = state.gate.has_carried() && choice.gate != ring_gate::closed;
     choice.reasons.mute = judge_mute(at, peer, choice.is_shut);
     choice.muted = choice.reasons.mute == mute_reason::yields ? state.proven_loss : link_set{0};
 }
@@ -413,7 +552,7 @@ mute_reason path_policy::judge_mute(const moment& at, const peer_sight& peer, bo
     if (!at.needs_evidence) {
         return mute_reason::no_evidence_needed;
     }
-    const bool yields = evidence_.could_others_go_on && evidence_.rank != tie_rank::better;
+    const bool yields = partitions_.could_others_go_on && partitions_.rank != tie_rank::better;
     if (yields && peer.is_beating()) {
         return mute_reason::yields;
     }
@@ -432,7 +571,7 @@ void path_policy::choose_ring(const moment& at, const peer_sight& peer, const no
     const bool is_needed = at.needs_ring(state);
     // A diskhbd that has just started has no view for a moment.
     const bool has_news = state.is_present && (peer.view || do_views_agree);
-    if (closing_.gate_to(peer.node_id) >= ring_gate::suspended) {
+    if (gate_to(peer.node_id) >= ring_gate::suspended) {
         state.own = stand_back::time_limit;
     } else if (is_needed && state.is_distrusted) {
         state.own = stand_back::unsteady;
@@ -450,6 +589,8 @@ void path_policy::choose_ring(const moment& at, const peer_sight& peer, const no
     const stand_back theirs = back != nullptr && concerns_us ? back->stands_back : stand_back::no;
     choice.is_theirs = theirs > state.own;
     choice.stands_back = std::max(theirs, state.own);
+    choice.keeps_link &=
+        choice.stands_back == stand_back::no || choice.stands_back == stand_back::time_limit;
     choice.stall = state.stall;
     choice.steady_needed = state.steady_needed;
     const bool seems_dead = peer.silent_for >= dead_after(at.rules.token);

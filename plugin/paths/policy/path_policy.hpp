@@ -9,7 +9,9 @@
 #include <optional>
 #include <vector>
 
-#include "plugin/paths/policy/closing_policy.hpp"
+#include "plugin/paths/policy/arrival.hpp"
+#include "plugin/paths/policy/gate.hpp"
+#include "plugin/paths/policy/partition_map.hpp"
 #include "plugin/sensor/own_network.hpp"
 
 namespace diskhb::ringd {
@@ -62,6 +64,10 @@ struct peer_choice {
 
     rules::ring_gate gate = rules::ring_gate::open;  // of whichever end has closed it further
     bool is_shut = false;  // the ring passes nothing but the relay's proof
+    // This node's gate passes no message of Corosync, even if `gate` does not tell that yet.
+    bool holds_back = false;
+    bool keeps_link = false;  // knet's pings pass nevertheless
+    bool is_apart = false;    // the ring needs a proof to join it
     // For `time_limit`: why, and when a sound network ends that.
     closing_cause cause{};
     std::optional<std::chrono::nanoseconds> opens_in{};
@@ -75,12 +81,15 @@ struct path_decision {
     blame blamed{};
     bool needs_evidence = false;
     split_verdict split = split_verdict::whole;  // among the nodes that the ring would join
-    gate_reasons reasons{};
+    arrival_reason arrival = arrival_reason::corosync_is_new;
     takeover_reason takeover = takeover_reason::not_better;
 
     bool closes_ring_to(std::uint32_t node_id) const {
         const peer_choice& choice = peers.at(node_id);
         return choice.gate != rules::ring_gate::open || choice.stands_back != stand_back::no;
+    }
+    bool passes_corosync_to(std::uint32_t node_id) const {
+        return !closes_ring_to(node_id) && !peers.at(node_id).holds_back;
     }
 };
 
@@ -105,6 +114,8 @@ class path_policy {
     static constexpr std::chrono::milliseconds flap_most{2500};
     // Location rules of a cluster without the key `services` count on a quick mark.
     static constexpr std::chrono::seconds quick_mark{2};
+    // The witnesses of a network have had their time after so long a loss.
+    static constexpr std::chrono::milliseconds ranked_after{1800};
     // A node that has rebooted gets its network within this time after its Corosync has started.
     static constexpr std::chrono::seconds arrival{3};
 
@@ -114,9 +125,14 @@ class path_policy {
     static constexpr time dead_after(time token) noexcept { return 2 * token; }
 
     // What must outlast a restart of diskhbd, beside the lasting part of `blame`.
-    closing_policy::memory remembered() const { return closing_.remembered(had_network_); }
+    struct memory {
+        bool had_network = false;
+        closing_cause cause{};
+        std::set<std::uint32_t> closed{};
+    };
+    memory remembered() const;
     // Call before the first step.
-    void resume(const closing_policy::memory& former, const blame& blamed, time now);
+    void resume(const memory& former, const blame& blamed, time now);
 
     const path_decision& step(const path_rules& rules, const path_input& input, time now);
 
@@ -124,6 +140,9 @@ class path_policy {
     struct peer_state {
         explicit peer_state(time now = {}) : known_at(now), steady_since(now) {}
 
+        ringd::gate gate;
+        bool is_lost = false;     // until its network is steady again
+        bool lacks_ring = false;  // it runs, but shows no view
         time known_at;
         time steady_since;
         bool is_present = false;
@@ -146,11 +165,11 @@ class path_policy {
         time fluent_at{0};
         link_set was_up = 0;       // for knet, during that loss
         link_set proven_loss = 0;  // more than the probes has shown it
-        DISKHB_RECORDED_CLASS(peer_state, known_at, steady_since, is_present, has_network,
-                              is_stalled, is_distrusted, stall, earlier, to_add, without_view,
-                              steady_needed, stalled_incarnation, is_excluded, excluded_changed_at,
-                              own, seen_apart, lossy_for, reached_at, heavy_loss, fluent_at, was_up,
-                              proven_loss)
+        DISKHB_RECORDED_CLASS(peer_state, gate, is_lost, lacks_ring, known_at, steady_since,
+                              is_present, has_network, is_stalled, is_distrusted, stall, earlier,
+                              to_add, without_view, steady_needed, stalled_incarnation, is_excluded,
+                              excluded_changed_at, own, seen_apart, lossy_for, reached_at,
+                              heavy_loss, fluent_at, was_up, proven_loss)
     };
     struct moment {
         const path_rules& rules;
@@ -169,10 +188,18 @@ class path_policy {
     void follow_stalls(const moment& at, const peer_sight& peer, peer_state& state) const;
     void follow_loss(const moment& at, const peer_sight& peer, peer_state& state) const;
     bool is_reached(const moment& at, const peer_sight& peer);
-    static reach_reason judge_reach(const moment& at, const peer_sight& peer,
-                                    const peer_state& state);
-    void weigh_partitions(const moment& at, const path_view& view, closing_input& input);
-    void follow_closing(const moment& at, const cluster_map& map, path_view& view);
+    reach_reason judge_reach(const moment& at, const peer_sight& peer,
+                             const peer_state& state) const;
+    bool is_steady_again(const moment& at, const peer_sight& peer, const peer_state& state) const;
+    // This node's view and those of the running nodes; and of those that the ring would join.
+    std::pair<view_map, view_map> views_of(const moment& at, const path_view& view) const;
+    void add_standings(const moment& at, const view_map& joined, path_view& view);
+    void follow_gates(const moment& at, path_view& view);
+    partition_map judge_split(const moment& at, const view_map& running, const view_map& joined);
+    peer_case case_of(const moment& at, const peer_sight& peer, const partition_map& found,
+                      const view_map& running) const;
+    rules::ring_gate gate_to(std::uint32_t node_id) const;
+    rules::ring_gate own_gate() const;
     void choose_gate(const moment& at, const peer_sight& peer);
     mute_reason judge_mute(const moment& at, const peer_sight& peer, bool is_shut) const;
     void follow_blame(const moment& at, path_view& view);
@@ -186,13 +213,13 @@ class path_policy {
     std::map<std::uint32_t, peer_state> states_;
     path_decision decision_;
     blame_policy blame_;
-    closing_policy closing_;
-    split_evidence evidence_;
+    arrival_policy arrival_;
+    partition_map partitions_;  // of all running nodes
     std::optional<time> last_step_;
     bool is_ring_needed_ = false;  // no side is quorate without it
     bool had_network_ = false;
-    DISKHB_RECORDED_CLASS(path_policy, states_, decision_, blame_, closing_, evidence_, last_step_,
-                          is_ring_needed_, had_network_)
+    DISKHB_RECORDED_CLASS(path_policy, states_, decision_, blame_, arrival_, partitions_,
+                          last_step_, is_ring_needed_, had_network_)
 };
 
 }  // namespace diskhb::ringd

@@ -11,10 +11,6 @@ namespace diskhb::ringd {
 // Whether this node claims a tie on the quorum disk.
 BOOST_DEFINE_ENUM_CLASS(takeover_reason, no_quorum, never_closes, not_better, arriving, better_half)
 
-// Whether a closed ring stays closed.
-BOOST_DEFINE_ENUM_CLASS(repair_reason,
-    not_closed, network_is_sound, drill, services_stay, no_guests, network_not_sound)
-
 // Whether a node that is no member waits behind a closed ring.
 BOOST_DEFINE_ENUM_CLASS(arrival_reason,
     has_network, quorate, drill, never_closes, has_arrived, no_guests, split_is_harmless,
@@ -24,14 +20,18 @@ constexpr bool is_waiting(arrival_reason reason) noexcept {
     return reason >= arrival_reason::corosync_is_new;
 }
 
-// What the evidence about a split does to the ring.
-BOOST_DEFINE_ENUM_CLASS(evidence_reason,
-    no_split, not_needed, split_is_harmless, drill, arriving, awaits_port, halves_are_unranked,
-    within_grace, suspends, closes, closed_by_other)
+// What this node knows about another one, for its gate.
+BOOST_DEFINE_ENUM_CLASS(peer_case,
+    reached,   // by a network that would serve a client
+    joined,    // not reached, but no proof is needed
+    // It is in another partition.
+    proven, unranked, unproven, closes,
+    unheard,   // neither on the network nor on the volume
+    arrives)   // it, or this node
 
 // Whether a network that would serve a client reaches another node.
 BOOST_DEFINE_ENUM_CLASS(reach_reason,
-    no_carrier, silent, heavy_loss,
+    no_carrier, silent, heavy_loss, not_steady,
     // It does.
     answers, link_is_up)
 constexpr bool reaches(reach_reason reason) noexcept { return reason >= reach_reason::answers; }
@@ -49,14 +49,9 @@ BOOST_DEFINE_ENUM_CLASS(duplicate_reason, no_receipts, not_heard, stands_back, a
 BOOST_DEFINE_ENUM_CLASS(relay_reason, nic_not_lost, no_candidate, no_fitting_offer, best_offer)
 // clang-format on
 
-struct gate_reasons {
-    repair_reason repair = repair_reason::not_closed;
-    arrival_reason arrival = arrival_reason::corosync_is_new;
-    evidence_reason evidence = evidence_reason::no_split;
-};
-
 struct peer_reasons {
     reach_reason reach = reach_reason::silent;
+    peer_case is = peer_case::unheard;
     offer_reason offer = offer_reason::not_heard_yet;
     mute_reason mute = mute_reason::ring_not_shut;
     duplicate_reason duplicates = duplicate_reason::no_receipts;

@@ -41,14 +41,22 @@ std::string networks_text(const std::optional<rules::network_report>& report) {
     return fmt::format("[{}]", fmt::join(states, " "));
 }
 
+std::string standings_text(const std::optional<path_view>& view) {
+    std::vector<const char*> all;
+    if (view && view->report) {
+        for (const rules::network_view& each : view->report->networks) {
+            all.push_back(word(each.stands));
+        }
+    }
+    return fmt::format("[{}]", fmt::join(all, " "));
+}
+
 std::string own_inputs(const path_rules& settings, const path_input& input) {
     const rules::own_network& own = input.network;
     return fmt::format(
-        "services={} proxmox={} corosync={} quorate={} networks={} clients={} relayed={}",
+        "services={} proxmox={} corosync={} quorate={} networks={}",
         settings.services == service_rule::unset ? "unset" : name_of(settings.services),
-        word(input.proxmox), input.has_corosync, input.votes.is_quorate, networks_text(own.report),
-        word(input.proxmox == proxmox_state::with_ha_guests ? own.of_guests : own.of_services),
-        own.is_relayed);
+        word(input.proxmox), input.has_corosync, input.votes.is_quorate, networks_text(own.report));
 }
 
 std::string peer_inputs(const peer_sight& peer) {
@@ -62,9 +70,8 @@ std::string peer_inputs(const peer_sight& peer) {
 }
 
 std::string gate_words(const path_decision& decision) {
-    const gate_reasons& why = decision.reasons;
-    return fmt::format("split={} evidence={} arrival={} repair={}", word(decision.split),
-                       word(why.evidence), word(why.arrival), word(why.repair));
+    return fmt::format("split={} standings={} arrival={}", word(decision.split),
+                       standings_text(decision.view), word(decision.arrival));
 }
 
 std::string ranking_words(const path_decision& decision) {
@@ -77,13 +84,13 @@ std::string ranking_words(const path_decision& decision) {
     return text;
 }
 
-std::string peer_words(const peer_sight& peer, const peer_choice& choice) {
+std::string peer_words(const peer_choice& choice) {
     const peer_reasons& why = choice.reasons;
     return fmt::format(
-        "gate={} cause={} stands_back={} reach={} offer={} mute={} duplicates={} its_clients={}",
-        word(choice.gate), word(choice.cause.reason), word(choice.stands_back), word(why.reach),
-        word(why.offer), word(why.mute), word(why.duplicates),
-        word(split_report_of(peer.view ? &*peer.view : nullptr).reach));
+        "gate={} case={} held={} cause={} stands_back={} reach={} offer={} mute={} duplicates={}",
+        word(choice.gate), word(why.is), choice.holds_back, word(choice.cause.reason),
+        word(choice.stands_back), word(why.reach), word(why.offer), word(why.mute),
+        word(why.duplicates));
 }
 
 }  // namespace
@@ -98,8 +105,8 @@ std::vector<std::string> reason_watch::take(const path_rules& rules, const path_
         }
     };
     for (const peer_sight& peer : input.peers) {
-        tell(fmt::format("node {}", peer.node_id),
-             peer_words(peer, decision.peers.at(peer.node_id)), [&] { return peer_inputs(peer); });
+        tell(fmt::format("node {}", peer.node_id), peer_words(decision.peers.at(peer.node_id)),
+             [&] { return peer_inputs(peer); });
     }
     const auto own = [&] { return own_inputs(rules, input); };
     tell("closing", gate_words(decision), own);

@@ -16,9 +16,11 @@
 #include "plugin/setup/setup_steps.hpp"
 #include "plugin/setup/setup_survey.hpp"
 #include "plugin/status/facts/cluster_survey.hpp"
+#include "plugin/status/facts/daemon_status.hpp"
 #include "plugin/status/facts/protection_survey.hpp"
 #include "plugin/status/findings/protection.hpp"
 #include "plugin/text/json_output.hpp"
+#include "plugin/text/path_text.hpp"
 #include "plugin/text/table.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/text/waiting.hpp"
@@ -348,7 +350,8 @@ void print_end(const setup_command& command, const plan_facts& input, unsigned l
                        state = survey_protection(config, command.socket);
                        return state.level == protection::full ? "" : state.reason;
                    });
-        fmt::print("{}{}", folded(headline(state), terminal_width()),
+        const auto table = output.changed ? forecast_table(ring_status_if_any(command.socket)) : "";
+        fmt::print("{}{}", folded(headline(state) + table, terminal_width()),
                    !output.changed ? "Nothing was changed.\n"
                    : state.level == protection::full && !config.rings.empty()
                        ? "Next, prove it: diskhb drill\n"

@@ -10,6 +10,7 @@
 #include "plugin/status/facts/protection_survey.hpp"
 #include "plugin/status/findings/cluster_check.hpp"
 #include "plugin/text/json_output.hpp"
+#include "plugin/text/path_text.hpp"
 #include "plugin/text/table.hpp"
 #include "plugin/text/waiting.hpp"
 
@@ -46,14 +47,10 @@ control::cluster_check_output check_this_node(const check_command& command) {
 
 bool has_just_started(const std::string& socket) {
     constexpr unsigned start_s = 3;
-    try {
-        const auto status = ask_status_if_any<control::ring_daemon_status>(socket).status;
-        return status && (status->uptime_s < start_s ||
-                          std::ranges::count(status->rings, "watching_slot",
-                                             &control::ring_status::state) != 0);
-    } catch (const setup_error&) {
-        return false;  // the check tells why
-    }
+    const auto status = ring_status_if_any(socket);
+    return status &&
+           (status->uptime_s < start_s ||
+            std::ranges::count(status->rings, "watching_slot", &control::ring_status::state) != 0);
 }
 
 // An upgrade runs --local right after the package has restarted diskhbd.
@@ -99,7 +96,9 @@ int run_check(const check_command& command) {
     if (command.json) {
         print_output(output_of(check));
     } else {
-        fmt::print("{}", folded(to_text(check, command.verbose), terminal_width()));
+        const auto table =
+            command.verbose ? forecast_table(ring_status_if_any(command.socket)) : "";
+        fmt::print("{}", folded(to_text(check, command.verbose) + table, terminal_width()));
     }
     return check.is_fine() ? exit_ok : exit_failed;
 }
@@ -119,7 +118,8 @@ verb add_check(CLI::App& app) {
         ->add_flag("--ring-idle", options->ring_idle,
                    "only check that nothing needs the ring now; otherwise exit with 10")
         ->excludes(json, nagios);
-    command->add_flag("-v,--verbose", options->verbose, "also print the notes");
+    command->add_flag("-v,--verbose", options->verbose,
+                      "also print the notes, and what happens in each fault");
     command->add_flag("--for-status", options->for_status, "")->group("");
     command->add_flag("--for-metrics", options->for_metrics, "")->group("");
     command->add_flag("--for-watch", options->for_watch, "")->group("");

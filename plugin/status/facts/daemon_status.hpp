@@ -7,6 +7,7 @@
 #include <string>
 
 #include "control/record.hpp"
+#include "control/ring_status.hpp"
 #include "plugin/control/answers.hpp"
 
 namespace diskhb::cli {
@@ -54,6 +55,14 @@ status_answer<Status> ask_status_if_any(const std::string& socket,
     const auto answer = status_reply_if_any(socket, Status::daemon, timeout);
     return {answer.status ? std::optional(read_status<Status>(*answer.status)) : std::nullopt,
             answer.problem, answer.why};
+}
+
+// Unset if diskhbd does not answer; a check tells why.
+inline std::optional<control::ring_daemon_status> ring_status_if_any(
+    const std::string& socket) try {
+    return ask_status_if_any<control::ring_daemon_status>(socket).status;
+} catch (const setup_error&) {
+    return std::nullopt;
 }
 
 }  // namespace diskhb::cli

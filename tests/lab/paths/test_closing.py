@@ -5,7 +5,7 @@
     test_closing.py loss        a node with a lossy NIC leaves once, and a diskhbd that hangs blocks nothing
     test_closing.py flap        a port that flaps costs no membership, as without diskhb
     test_closing.py filter      a firewall that passes only pings closes the ring, although the gateway answers
-    test_closing.py evidence    Corosync hardly pauses while the witnesses or the carriers speak for the ring
+    test_closing.py evidence    Corosync loses at most one token until frames or carriers have given their proof
 """
 import signal
 import sys
@@ -24,7 +24,8 @@ TOKEN_MS = config.default_token_ms(3)
 MISSED_MS = 2.2 * TOKEN_MS  # token + consensus
 CLOSES_MS = 2000
 SOUND_S = 30
-PAUSE_MS = 200
+# The ring is shut until the proof has come, so Corosync may have to repeat its token once: after a quarter of its timeout.
+PAUSE_MS = 1000 + TOKEN_MS / 4
 WITH_KEY = """sed -i '/^\\[paths\\]/a services = "close"' /etc/diskhb/diskhb.toml; systemctl reload diskhbd"""
 
 
@@ -129,17 +130,23 @@ def protocol_filter(lab, report):
 def evidence(lab, report):
     meter = Meter(lab, rate=100)
     first = lab.nodes[0]
-    for what, cuts in (("only the peers are blocked", ["n1|n2,n3"]), ("the switch is down", ["n1", "n2", "n3"])):
+    told = " ".join(first.run(["diskhb", "check", "--local", "-v"], check=False).stdout.split())
+    for row in ("the switches reboot nothing moves", "this node loses eth0 as without diskhb", "IP between the nodes is blocked nothing moves"):
+        report.check(row in told, f"the check does not foresee '{row}': {told}")
+    nodes = ", ".join(config.network_address(node.id) for node in lab.nodes)
+    for what, cuts in (("only the peers are blocked", []), ("the switch is down", ["n1", "n2", "n3"])):
         report.step(what)
         since = time.monotonic()
-        if len(cuts) == 1:
-            lab.cut(cuts[0])
+        if not cuts:
+            lab.drop("n1", f"ip saddr {{ {nodes} }} ip daddr {{ {nodes} }}", ["in", "out"])
         else:
             lab.hub_run(["sh", "-c", "printf 'link set port%s down\\n' 1 2 3 | ip -batch -"])
             lab.cuts += cuts
         meter.stream.run_for(12)
         report.expect_within(f"{what}: the longest pause", meter.longest_s(first, since, since + 10) * 1000, PAUSE_MS, since=since)
         report.check(not any(path["ring_stands_back"] for node in lab.nodes for path in paths(node).values()), f"{what}: the ring has closed")
+        if not cuts:
+            lab.stop_dropping()
         for cut in reversed(cuts):
             lab.heal(cut)
             meter.stream.run_for(5)

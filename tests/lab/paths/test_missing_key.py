@@ -4,6 +4,7 @@ from sandbox import wait_until
 from scenario import run
 from service_lab import ServiceLab, wait_status
 
+MARK = "/var/lib/diskhb/manager"
 WITHOUT_KEY = "sed -i '/^services/d' /etc/diskhb/diskhb.toml; systemctl restart diskhbd"
 
 
@@ -18,16 +19,29 @@ def body(lab, report):
         await_rule(node, "close")
         wait_status(node, "^protected", 60)
 
-    report.step("diskhbd starts before Pacemaker")
+    report.step("a virtual IP on another node is enough")
     passive = lab.passive()
     passive.end_process("pacemakerd", timeout_s=120)
-    passive.run(["systemctl", "restart", "diskhbd"])
+    passive.run(["sh", "-ec", f"mv {MARK} /run/mark; systemctl restart diskhbd"])
     await_rule(passive, "close")
-    passive.run(["sh", "-ec", "rm /var/lib/diskhb/manager; systemctl restart diskhbd"])
+
+    report.step("diskhbd starts before Pacemaker, and hears no other node")
+    others = [node for node in lab.nodes if node is not passive]
+    for node in others:
+        node.run(["systemctl", "stop", "diskhbd"])
+    passive.run(["systemctl", "restart", "diskhbd"])
+    await_rule(passive, "")
+    passive.run(["sh", "-ec", f"mv /run/mark {MARK}; systemctl restart diskhbd"])
+    await_rule(passive, "close")
+    passive.run(["sh", "-ec", f"rm {MARK}; systemctl restart diskhbd"])
     await_rule(passive, "")
     lab.pacemaker.start_on(passive)
     await_rule(passive, "close")
+    for node in others:
+        node.run(["systemctl", "start", "diskhbd"])
     wait_until(lab.pacemaker.all_online, 60, "all nodes", 0.5)
+    for node in lab.nodes:
+        wait_status(node, "^protected", 60)
 
     report.step("the cable of the active node is pulled")
     lab.pacemaker.wait_idle()

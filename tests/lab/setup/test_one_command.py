@@ -130,7 +130,7 @@ def body(lab, report):
     if KIND != "plain":
         report.check(node.cmap("runtime.config.totem.")["runtime.config.totem.token"] == token_ms, "the token has changed")
     if pacemaker:
-        report.check("closes within 2 s" in " ".join(text.split()), "the rule for services is not named")
+        report.check("shuts at once" in " ".join(text.split()), "the rule for services is not named")
         wait_until(lambda: len(pacemaker.where("diskhb-quorum")) == len(pacemaker.where("diskhb-ring")) == 3, 60, "the agents", 0.5)
         report.check(not pacemaker.failures(), f"failed actions: {pacemaker.failures()}")
         for command in (["pcs", "config"], ["pcs", "quorum", "config"]) if KIND == "pcs" else (["crm", "configure", "verify"],):

@@ -102,7 +102,7 @@ def body(lab, report):
     lab.install(True)
     first = lab.nodes[0]
     text = said(report, first, "setup", "--volume", lab.volume.path(first), "--seconds", "0", "--no-agents", "--apply")
-    report.check("closes within 2 s" in text, "the plan does not say that the ring closes")
+    report.check("shuts at once" in text, "the plan does not say that the ring closes")
     expect(lab, report, "close", "a set-up without agents")
     repair(lab, report, pacemaker)
     idle_keys(lab, report)

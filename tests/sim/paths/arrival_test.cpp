@@ -7,8 +7,7 @@
 namespace diskhb::paths_sim {
 namespace {
 
-// Two nodes have a tie-breaker. Node 1 has no network to the others, and no evidence of its
-// clients. It is a member, since its ring has not closed yet.
+// Two nodes have a tie-breaker. Node 1 has just lost its only cable.
 class split_world : public path_world {
   public:
     static constexpr milliseconds never = 5min;
@@ -24,6 +23,14 @@ class split_world : public path_world {
         network.set_all_of(1, nodes, false);
         ports[1] = ringd::port_state::no_carrier;
         run(300ms);
+    }
+
+    // Its clients turn out to have another network, so it is a member again.
+    void prove() {
+        for (unsigned id = 1; id <= count_; ++id) {
+            hosts[id].serves_nodes_alone = true;
+        }
+        run(1s);
     }
 
     milliseconds time_to_join() {
@@ -69,11 +76,12 @@ TEST(arrival, keeps_it_out_when_a_daemon_restarts) {
 TEST(arrival, keeps_out_a_member_whose_corosync_restarts_at_once) {
     for (const unsigned nodes : {2U, 3U}) {
         split_world world(nodes);
+        world.prove();
         ASSERT_EQ(world.time_to_join(), 0s);
         world.without_corosync = {1};
         world.run(400ms);
         world.without_corosync.clear();
-        EXPECT_EQ(world.time_to_join(), world.never) << nodes;
+        EXPECT_GE(world.time_to_join(), ringd::arrival_policy::first_proof) << nodes;
     }
 }
 
@@ -131,10 +139,13 @@ TEST(arrival, keeps_out_a_node_whose_volume_has_stalled_while_the_others_went_on
 
 TEST(arrival, holds_up_neither_a_member_nor_a_node_whose_services_stay) {
     split_world world(3);
+    world.prove();
     world.restart(1, false);
-    world.run(100ms);
+    world.run(200ms);  // a step without a view is one without a proof
     EXPECT_EQ(world.time_to_join(), 0s);
     world.use(ringd::service_rule::stay);
+    world.run(100ms);
+    world.hosts.clear();
     world.boot(1);
     EXPECT_EQ(world.time_to_join(), 0s);
 }

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The ring carries a split network only with evidence that this harms no client.
+// The ring carries a split network only with a proof that a failover would help no client.
 #include <gtest/gtest.h>
 
 #include <sstream>
 
 #include "host_world.hpp"
+#include "plugin/paths/policy/forecast.hpp"
 
 namespace diskhb::paths_sim::closing_tests {
 namespace {
 
 using enum nic_fault;
 using outsider = lan::outsider;
-using diskhb::rules::client_reach;
 using diskhb::rules::own_network;
 using diskhb::rules::ring_gate;
 using ringd::closing_reason;
@@ -21,7 +21,8 @@ using ringd::service_rule;
 
 constexpr milliseconds token = path_world::token;
 constexpr milliseconds wait = service_world::wait;
-constexpr milliseconds bound = 2s;
+constexpr milliseconds bound = 500ms;  // this world shows a fault one step late
+constexpr milliseconds proof_time = 1200ms;
 const lan shared{true, true, outsider::answers, outsider::answers};
 const lan bare{true, true};
 const lan of_cluster{true};
@@ -74,11 +75,17 @@ class closing_world : public host_world {
         run(bound);
         return stays_apart(60s);
     }
+    // The ring may be shut while the nodes gather their proof, but nobody is told of that.
+    bool is_carried() {
+        const unsigned before = changes();
+        run(proof_time);
+        return stays_whole(60s) && changes() == before;
+    }
 
     const unsigned count;
 };
 
-TEST(closing, takes_two_seconds_for_each_fault_of_a_nic) {
+TEST(closing, shuts_at_once_for_each_fault_of_a_nic) {
     for (const unsigned nodes : {2U, 3U, 5U}) {
         for (const nic_fault fault : {cable, silent, firewall, firewall_but_pings, address}) {
             for (const lan& network : {shared, bare}) {
@@ -95,7 +102,7 @@ TEST(closing, takes_two_seconds_for_each_fault_of_a_nic) {
 TEST(closing, lasts_until_the_network_has_been_sound_for_half_a_minute) {
     closing_world world(3, {shared});
     world.lans[0].nics[1] = cable;
-    world.run(10s);
+    world.run(wait);
     EXPECT_EQ(world.choice(2, 1).cause, (ringd::closing_cause{closing_reason::unserved, 1}));
     EXPECT_FALSE(world.decision(2).closes_ring_to(3));
     for (int round = 0; round < 2; ++round) {
@@ -113,26 +120,70 @@ TEST(closing, lasts_until_the_network_has_been_sound_for_half_a_minute) {
     EXPECT_TRUE(world.is_open());
 }
 
-TEST(closing, is_undone_by_evidence_within_three_quarters_of_the_token) {
+TEST(closing, is_undone_by_a_proof_until_corosync_could_drop_the_node) {
     for (const bool is_in_time : {true, false}) {
         closing_world world(2, {of_cluster, of_clients});
-        world.distort = [](unsigned, own_network& found) {
-            found.of_services = client_reach::unknown;
-        };
+        world.distort = [](unsigned, own_network& found) { found.contacts.clear(); };
         world.lans[0].nics[1] = cable;
         world.run(bound);
-        EXPECT_FALSE(world.is_whole());
-        world.run(token * 3 / 4 - (is_in_time ? 1500ms : 0ms));
+        EXPECT_TRUE(world.stays_apart(wait - token / 5 - (is_in_time ? 1500ms : bound)));
         world.distort = {};
         world.run(400ms);
         EXPECT_TRUE(is_in_time ? world.stays_whole(60s) : world.stays_apart(60s));
     }
 }
 
+TEST(closing, is_undone_only_once_until_all_has_been_steady) {
+    for (const milliseconds steady : {25s, 31s}) {
+        closing_world world(2, {of_cluster, of_clients});
+        world.lans[0].nics[1] = cable;
+        const auto lose_proof = [&](milliseconds duration) {
+            world.lans[1].nics[1] = silent;
+            world.run(duration);
+            world.lans[1].nics[1] = none;
+            world.run(3s);
+        };
+        lose_proof(3s);
+        EXPECT_TRUE(world.stays_whole(steady - 3s));
+        lose_proof(1s);
+        EXPECT_TRUE(steady > 30s ? world.stays_whole(60s) : world.stays_apart(60s));
+    }
+}
+
+TEST(closing, is_not_begun_anew_by_a_stall_of_the_volume) {
+    closing_world world(2, {shared});
+    world.lans[0].nics[1] = cable;
+    world.ring = {};
+    world.run(2400ms);
+    world.ring = graph::whole(2);
+    EXPECT_FALSE(world.decision(1).passes_corosync_to(2));
+    EXPECT_TRUE(world.stays_apart(wait - 2400ms));
+    EXPECT_EQ(world.choice(1, 2).gate, ring_gate::closed);
+}
+
+TEST(closing, is_not_undone_by_a_port_that_flaps) {
+    for (const nic_fault fault : {cable, silent}) {
+        closing_world world(2, {shared});
+        world.without_link = {1};  // knet needs longer than the port is up
+        for (int round = 0; round < 4; ++round) {
+            world.lans[0].nics[1] = fault;
+            world.run(1700ms);
+            world.lans[0].nics[1] = none;
+            for (int step = 0; step < 10; ++step) {
+                world.run(100ms);
+                ASSERT_FALSE(world.decision(1).passes_corosync_to(2) &&
+                             world.decision(2).passes_corosync_to(1));
+            }
+        }
+    }
+}
+
 TEST(closing, is_not_kept_off_by_evidence_that_comes_and_goes) {
     closing_world world(2, {of_cluster, of_clients});
     world.distort = [&](unsigned, own_network& found) {
-        found.of_services = world.now() % 1s < 500ms ? client_reach::unknown : found.of_services;
+        if (world.now() % 1s < 500ms) {
+            found.contacts.clear();
+        }
     };
     world.lans[0].nics[1] = cable;
     world.run(3 * token);
@@ -144,7 +195,7 @@ TEST(closing, outlasts_restarts_boots_and_the_need_of_the_others) {
         closing_world world(3, {shared});
         world.proxmox = proxmox;
         world.lans[0].nics[1] = cable;
-        world.run(10s);
+        world.run(wait);
         world.reboot(1);
         EXPECT_TRUE(world.stays_apart(10s));
         world.lans[0].nics[3] = cable;
@@ -225,7 +276,7 @@ TEST(closing, of_version_0_6_0_is_obeyed) {
     for (const ring_gate gate : {ring_gate::open, ring_gate::closed}) {
         closing_world world(2, {of_cluster, of_clients});
         world.lans[0].nics[1] = cable;
-        ASSERT_TRUE(world.stays_whole(10s));
+        ASSERT_TRUE(world.is_carried());
         world.sense = [gate, sensor = world.sense](unsigned node, ringd::path_input& input) {
             sensor(node, input);
             if (node == 2) {
@@ -241,45 +292,99 @@ TEST(closing, of_version_0_6_0_is_obeyed) {
     }
 }
 
-TEST(evidence, keeps_the_ring_open_without_a_pause) {
+TEST(evidence, is_that_the_nodes_hear_each_other_where_the_clients_are) {
     for (const unsigned nodes : {2U, 3U}) {
         for (const nic_fault fault : {cable, silent, firewall}) {
-            closing_world world(nodes, {of_cluster, of_clients}, true);
-            world.lans[0].nics[1] = fault;
-            EXPECT_TRUE(world.stays_whole(120s));
+            for (const lan& network : {of_clients, lan{false, true}}) {
+                closing_world world(nodes, {of_cluster, network}, true);
+                world.lans[0].nics[1] = fault;
+                EXPECT_TRUE(world.is_carried());
+            }
         }
         closing_world world(nodes, {shared});
         world.lans[0].blocks_nodes = true;
-        EXPECT_TRUE(world.stays_whole(120s));
+        EXPECT_TRUE(world.is_carried());
     }
+}
+
+TEST(evidence, is_no_frame_where_the_nodes_have_addresses) {
+    closing_world world(2, {of_cluster, of_clients});
+    world.lans[0].nics[1] = cable;
+    world.lans[1].blocks_nodes = true;
+    EXPECT_TRUE(world.closes_in_time());
+}
+
+TEST(evidence, is_no_frame_without_a_gateway_that_answers_pings) {
+    for (const outsider gateway : {outsider::none, outsider::ignores_pings}) {
+        closing_world world(2, {{true, true, gateway}});
+        world.lans[0].nics[1] = firewall;
+        EXPECT_TRUE(world.closes_in_time());
+    }
+}
+
+TEST(evidence, is_no_loss_that_differs) {
+    closing_world world(2, {shared});
+    world.lans[0].nics = {{1, cable}, {2, silent}};
+    EXPECT_TRUE(world.closes_in_time());
+}
+
+TEST(evidence, is_that_no_partition_has_quorum) {
+    closing_world world(3, {shared});
+    world.lans[0].nics = {{1, cable}, {2, firewall}};
+    EXPECT_TRUE(world.is_carried());
+}
+
+TEST(evidence, is_missing_beside_a_member_without_a_ring) {
+    closing_world world(3, {shared});
+    world.knet_delay = 2s;
+    world.ring.set_all_of(3, 3, false);
+    world.run(20s);
+    world.set_switch(cable);
+    world.run(bound);
+    for (int second = 0; second < 60; ++second, world.run(1s)) {
+        ASSERT_FALSE(world.reach().has(1, 2)) << "they would fence the third";
+    }
+}
+
+TEST(evidence, needs_no_view_of_a_node_that_has_died_before) {
+    closing_world world(3, {shared});
+    world.ring.set_all_of(3, 3, false);
+    world.lans[0].nics[3] = cable;
+    world.run(20s);
+    world.set_switch(cable);
+    world.run(proof_time);
+    for (int second = 0; second < 60; ++second, world.run(1s)) {
+        ASSERT_TRUE(world.reach().has(1, 2));
+    }
+}
+
+TEST(evidence, counts_a_network_on_which_a_stranger_was_once_seen) {
+    for (const bool is_named : {false, true}) {
+        closing_world world(2, {of_cluster, of_clients});
+        world.lans[0].has_stranger = true;
+        world.run(20s);
+        world.lans[0].has_stranger = false;
+        world.client_networks = {is_named ? "eth1" : "eth9"};
+        world.run(300s);
+        EXPECT_EQ(world.states(1).no_evidence.empty(), is_named);
+        world.lans[0].nics[1] = cable;
+        EXPECT_TRUE(is_named ? world.is_carried() : world.closes_in_time());
+    }
+}
+
+TEST(evidence, is_gathered_only_during_a_fault) {
+    closing_world world(3, {of_cluster, of_clients});
+    world.asked.clear();
+    world.run(600s);
+    EXPECT_EQ(world.asked[ringd::question_kind::frame], 0U);
+    EXPECT_LE(world.asked[ringd::question_kind::ping], 41U);
 }
 
 TEST(evidence, is_never_an_answer_from_before_the_fault) {
     closing_world world(3, {shared});
-    for (int step = 0; step < 300; ++step) {
-        world.run(100ms);
-        ASSERT_EQ(world.states(1).summary.of_services, client_reach::unknown);
-    }
-    // Nor from an earlier fault that still lasts.
-    world.lans[0].nics[3] = cable;
-    world.run(10s);
-    world.asked.clear();
-    while (world.asked[ringd::question_kind::ping] == 0) {
-        world.run(100ms);
-    }
-    world.run(200ms);
-    ASSERT_EQ(world.states(1).summary.of_services, client_reach::served);
     world.lans[0].nics[1] = firewall;
-    world.run(600ms);
-    EXPECT_EQ(world.states(1).summary.of_services, client_reach::unknown);
-}
-
-TEST(evidence, is_a_carrier_only_beside_a_lost_carrier) {
-    for (const nic_fault fault : {cable, silent}) {
-        closing_world world(2, {of_cluster, {false, true}});
-        world.lans[0].nics[1] = fault;
-        EXPECT_TRUE(fault == cable ? world.stays_whole(60s) : world.closes_in_time());
-    }
+    world.run(400ms);
+    EXPECT_TRUE(world.stays_apart(60s)) << "its frames pass, and its gateway has answered";
 }
 
 TEST(evidence, is_no_silence_that_is_older_than_the_fault) {
@@ -287,19 +392,16 @@ TEST(evidence, is_no_silence_that_is_older_than_the_fault) {
     world.lans[0].is_router_down = true;
     world.run(30s);
     EXPECT_NE(world.states(2).no_evidence, "");
-    world.lans[0].nics[1] = cable;
+    world.lans[0].nics[1] = silent;
     EXPECT_TRUE(world.closes_in_time());
 }
 
 TEST(evidence, is_not_a_router_in_each_of_two_rooms) {
     for (const unsigned nodes : {2U, 3U}) {
-        closing_world world(nodes, {shared});
+        closing_world world(nodes, {{true, true, outsider::answers}});
         world.lans[0].is_first_room_cut = true;
-        EXPECT_TRUE(world.closes_in_time()) << "a host answers only in one room; " << nodes;
+        EXPECT_TRUE(world.closes_in_time()) << nodes;
     }
-    closing_world world(2, {{true, true, outsider::answers, outsider::none, true}});
-    world.lans[0].is_first_room_cut = true;
-    EXPECT_TRUE(world.closes_in_time()) << "qnetd answers only in one room";
 }
 
 TEST(evidence, is_missing_from_a_node_that_tells_none) {
@@ -326,8 +428,9 @@ TEST(evidence, is_the_proof_of_the_relay_while_it_lasts) {
         world.has_relay = true;
         world.run(2s);
         world.lans[0].nics[1] = fault;
-        EXPECT_TRUE(world.stays_whole(60s));
+        EXPECT_TRUE(world.is_carried());
         world.lans[0].relay_loss_percent = 100;
+        world.run(400ms);  // two of its probes may be lost
         EXPECT_TRUE(world.closes_in_time());
     }
 }
@@ -356,51 +459,40 @@ TEST(evidence, on_proxmox_is_about_the_guests) {
         world.proxmox = proxmox;
         world.lans[0].nics[1] = cable;
         if (proxmox != proxmox_state::none) {
-            EXPECT_TRUE(world.stays_whole(60s));
+            EXPECT_TRUE(world.is_carried());
             world.lans[1].nics[1] = cable;
         }
         EXPECT_TRUE(world.closes_in_time());
     }
 }
 
-TEST(shared_loss, keeps_the_ring_open_while_the_ports_return) {
+TEST(shared_loss, is_carried_and_only_pauses_corosync_while_the_ports_return) {
     for (const unsigned nodes : {2U, 3U, 5U}) {
         for (const nic_fault fault : {cable, silent}) {
             closing_world world(nodes, {shared}, true);
+            world.use_arbiter(quorum_arbiter::qdevice);  // so that a partition could have quorum
             world.set_switch(fault);
-            EXPECT_TRUE(world.stays_whole(120s));
+            EXPECT_TRUE(world.is_carried());
             for (unsigned id = nodes; id != 0; --id) {
+                world.run(id == nodes ? 0s : 8000ms / nodes);
                 world.lans[0].nics[id] = none;
-                EXPECT_TRUE(world.stays_whole(7s)) << nodes << ' ' << id;
             }
-            EXPECT_TRUE(world.is_open());
+            world.without_link = {1};  // knet is slower than the probes
+            world.run(bound);
+            EXPECT_TRUE(world.is_whole()) << nodes;
         }
     }
 }
 
-TEST(shared_loss, only_pauses_for_a_port_that_takes_token_and_consensus) {
+TEST(shared_loss, ends_with_the_first_port_that_returns) {
     closing_world world(2, {shared});
     world.set_switch(cable);
     world.run(30s);
     world.lans[0].nics[2] = none;
-    world.run(wait - 500ms);
-    EXPECT_FALSE(world.is_whole());
-    world.repair();
-    world.run(500ms);
-    EXPECT_TRUE(world.is_open());
-}
-
-TEST(shared_loss, ends_when_no_further_port_returns_although_one_flaps) {
-    closing_world world(2, {shared});
-    world.set_switch(cable);
-    world.run(30s);
-    for (milliseconds served{0}; served < wait + 1s; served += 2s) {
-        world.lans[0].nics[2] = cable;
-        world.run(200ms);
-        world.lans[0].nics[2] = none;
-        world.run(2s);
-    }
+    world.run(bound);
+    EXPECT_TRUE(world.choice(1, 2).keeps_link);
     EXPECT_TRUE(world.stays_apart(60s));
+    EXPECT_FALSE(world.choice(1, 2).keeps_link);
 }
 
 TEST(shared_loss, is_not_what_one_fault_looks_like_for_a_moment) {
@@ -417,7 +509,7 @@ TEST(quorum_disk, votes_for_the_better_half_from_before_the_close) {
             closing_world world(2, {shared});
             world.use_arbiter(quorum_arbiter::disk);
             world.lans[0].nics[node] = fault;
-            world.run(bound);
+            world.run(2s);
             for (int second = 0; second < 60; ++second) {
                 ASSERT_FALSE(world.decision(node).view->takes_over);
                 ASSERT_TRUE(world.decision(3 - node).view->takes_over);
@@ -431,6 +523,7 @@ TEST(quorum_disk, leaves_halves_joined_that_cannot_be_ranked) {
     closing_world world(2, {bare});
     world.use_arbiter(quorum_arbiter::disk);
     world.lans[0].nics[1] = silent;
+    world.run(ringd::path_policy::ranked_after + bound);
     EXPECT_TRUE(world.stays_whole(60s));
     world.lans[0].nics[1] = cable;
     EXPECT_TRUE(world.closes_in_time());
@@ -448,6 +541,8 @@ TEST(heavy_loss, mutes_the_link_at_the_worse_node_until_it_is_clean) {
         world.run(60s);
         EXPECT_TRUE(world.choice(1, 2).is_shut);
         EXPECT_EQ(world.choice(1, 2).muted, 0) << "the probes alone may be wrong";
+        world.ports[1] = ringd::port_state::gateway_lost;
+        world.run(200ms);
         world.faulty = world.lossy;
         world.run(200ms);
         world.faulty.clear();
@@ -522,6 +617,56 @@ std::string text_of(const closing_world& world) {
     return text.str();
 }
 
+std::vector<lan> draw_lans(std::mt19937& random) {
+    std::vector<lan> lans(1 + random() % 3);
+    for (lan& each : lans) {
+        each = {random() % 2 == 0, false, static_cast<outsider>(random() % 3)};
+    }
+    lans[random() % lans.size()].is_of_cluster = true;
+    lans[0].has_service = true;
+    return lans;
+}
+
+// Hits the networks that the case names, and returns it.
+ringd::foreseen_case apply(ringd::foreseen_fault fault, closing_world& world, std::size_t at) {
+    ringd::foreseen_case what{fault};
+    for (lan& each : world.lans) {
+        each.of_switch = fault == ringd::foreseen_fault::switches ? cable : none;
+        each.blocks_nodes = fault == ringd::foreseen_fault::filter && each.is_of_cluster;
+    }
+    if (fault == ringd::foreseen_fault::carrier) {
+        world.lans[at].nics[1] = cable;
+        const auto index_of = [](const ringd::network_facts& each) { return each.link.index; };
+        what.lost = {std::ranges::find(world.states(1).networks, static_cast<int>(at) + 1, index_of)
+                         ->view.key};
+    }
+    return what;
+}
+
+TEST(forecast, agrees_with_what_then_happens) {
+    std::map<ringd::foreseen_outcome, unsigned> seen;
+    for (unsigned seed = 0; seed < 240 && !HasFailure(); ++seed) {
+        std::mt19937 random(seed);
+        closing_world world(2 + seed % 2, draw_lans(random));
+        ringd::view_map views;
+        for (unsigned node = 1; node <= world.count; ++node) {
+            views[node] = &world.decision(node).view.value();
+        }
+        const auto what = apply(static_cast<ringd::foreseen_fault>(random() % 3), world,
+                                random() % world.lans.size());
+        const auto told = foresee(what, world.rules(1), views, world.votes, world.proxmox);
+        ++seen[told];
+        if (told == ringd::foreseen_outcome::keeps_link) {
+            EXPECT_TRUE(world.stays(&closing_world::is_as_network, 10s) && world.is_whole())
+                << seed;
+        } else {
+            EXPECT_TRUE(moves_nothing(told) ? world.is_carried() : world.closes_in_time())
+                << seed << text_of(world);
+        }
+    }
+    EXPECT_EQ(seen.size(), 5U);
+}
+
 TEST(drawn_splits, stay_joined_only_where_no_client_is_worse_off) {
     std::array<unsigned, 2> outcomes{};
     for (unsigned seed = 0; seed < 300 && !HasFailure(); ++seed) {
@@ -538,14 +683,16 @@ TEST(drawn_splits, stay_joined_only_where_no_client_is_worse_off) {
         closing_world world(2 + seed % 3, lans, random() % 2 == 0);
         if (seed % 5 == 0) {
             world.distort = [blind = 1 + random() % 2](unsigned node, own_network& found) {
-                found.of_services = node == blind ? client_reach::unknown : found.of_services;
+                if (node == blind) {
+                    found.contacts.clear();
+                }
             };
         }
         draw_fault(world, random);
         if (random() % 2 == 0) {
             draw_fault(world, random);
         }
-        world.run(bound);
+        world.run(proof_time);
         if (!world.network.is_transitive(world.count)) {
             continue;  // two nodes that only miss each other are no split
         }

@@ -117,6 +117,9 @@ net::host_network host_world::tables_of(unsigned node) const {
                 tables.neighbours.push_back({index, address_of(at, other), mac_of(at, other)});
             }
         }
+        if (each.has_stranger && node == 1) {
+            tables.neighbours.push_back({index, address_of(at, 60), mac_of(at, 60)});
+        }
         if (each.has_service && node != active) {
             tables.neighbours.push_back({index, address_of(at, service_host), mac_of(at, active)});
         } else if (each.has_service && each.client != outsider::none) {
@@ -177,6 +180,22 @@ std::optional<ringd::answer> host_world::reply_to(unsigned node, const ringd::qu
     return ringd::answer{one.kind, one.interface_index, one.address, one.token, mac_of(at, number)};
 }
 
+void host_world::broadcast(unsigned node, int index) {
+    const lan& where = lans.at(static_cast<std::size_t>(index - 1));
+    const auto passes = [&](unsigned by) {
+        const nic_fault fault = fault_of(by, where);
+        return fault == nic_fault::loss
+                   ? random_() % 100 < 40
+                   : fault != nic_fault::cable && fault != nic_fault::silent &&
+                         fault != nic_fault::deleted && !(where.is_first_room_cut && by == 1);
+    };
+    for (auto& [other, there] : hosts_) {
+        if (other != node && passes(node) && passes(other)) {
+            there.answers.push_back({ringd::question_kind::frame, index, {}, node});
+        }
+    }
+}
+
 bool host_world::has_budget(const lan& where) {
     if (where.pings_per_s == 0) {
         return true;
@@ -216,19 +235,17 @@ void host_world::step_sensor(unsigned node, ringd::path_input& input) {
     }
     host& own = hosts_[node];
     read(node, own);
-    ringd::host_input sensed = ringd::host_input_of(input.peers, decision(node).blamed);
+    ringd::host_input sensed = ringd::host_input_of(input.peers, decision(node));
     sensed.answers = std::exchange(own.answers, {});
-    for (const ringd::peer_sight& peer : input.peers) {
-        if (lans[0].is_of_cluster && peer.unanswered_for >= 200ms && peer.is_beating()) {
-            sensed.missed.try_emplace(address_of(0, node), address_of(0, peer.node_id));
-        }
-    }
     sensed.relay = relay_of(node, own);
     own.questions.begin_step();
+    own.sensor.name_clients(client_networks);
     own.states = own.sensor.step(sensed, own.questions);
     for (const ringd::question& each : own.questions.take()) {
         asked[each.kind] += node == 1 ? 1 : 0;
-        if (each.kind == ringd::question_kind::relayed_ping) {
+        if (each.kind == ringd::question_kind::frame) {
+            broadcast(node, each.interface_index);
+        } else if (each.kind == ringd::question_kind::relayed_ping) {
             if (passes_relay(each)) {
                 own.relayed_answers.push_back(
                     {each.kind, each.interface_index, each.address, each.token});
@@ -238,6 +255,7 @@ void host_world::step_sensor(unsigned node, ringd::path_input& input) {
         }
     }
     input.network = own.states.summary;
+    input.network.call_sign = node;
     if (distort) {
         distort(node, input.network);
     }

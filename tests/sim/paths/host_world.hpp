@@ -33,7 +33,8 @@ struct lan {
     bool withdraws_service = false;
     bool withdraws_node = false;  // the fixed address of node 1
     bool has_guest = false;
-    unsigned pings_per_s = 0;  // that the gateway answers, of all nodes together; 0: all
+    bool has_stranger = false;  // in the neighbour table of node 1
+    unsigned pings_per_s = 0;   // that the gateway answers, of all nodes together; 0: all
 };
 
 class host_world : public service_world {
@@ -51,6 +52,7 @@ class host_world : public service_world {
     unsigned active = 1;
     bool has_relay = false;
     bool forwards = false;
+    std::vector<std::string> client_networks;
     // Changes what the sensor of a node has found.
     std::function<void(unsigned node, diskhb::rules::own_network&)> distort;
     std::map<ringd::question_kind, unsigned> asked;  // by node 1
@@ -71,6 +73,7 @@ class host_world : public service_world {
     net::host_network tables_of(unsigned node) const;
     void read(unsigned node, host& own);
     std::optional<ringd::answer> reply_to(unsigned node, const ringd::question& one);
+    void broadcast(unsigned node, int index);
     bool has_budget(const lan& where);
     bool passes_relay(const ringd::question& one);
     ringd::relay_input relay_of(unsigned node, host& own) const;

@@ -20,12 +20,21 @@ diskhb::rules::network_report report_of(const diskhb::rules::own_network& summar
     return report;
 }
 
-diskhb::rules::client_reach reach_of(const diskhb::rules::own_network& summary) {
-    using enum diskhb::rules::client_reach;
+// A node whose gateway answers hears the others whose gateways do.
+std::vector<diskhb::rules::network_contact> contacts_of(const diskhb::rules::own_network& summary,
+                                                        const std::set<std::uint32_t>& answered) {
+    const auto contact = [&](ringd::port_state port) {
+        return diskhb::rules::network_contact{
+            port != ringd::port_state::no_carrier, true, port == ringd::port_state::gateway_lost,
+            false,
+            port == ringd::port_state::gateway_answers ? answered : std::set<std::uint32_t>()};
+    };
+    std::vector all{contact(summary.port)};
     if (summary.serves_nodes_alone) {
-        return summary.has_lost_other_network ? lost : served;
+        all.push_back(contact(summary.has_lost_other_network ? ringd::port_state::gateway_lost
+                                                             : ringd::port_state::gateway_answers));
     }
-    return std::array{unknown, lost, lost, served}.at(static_cast<std::size_t>(summary.port));
+    return all;
 }
 
 }  // namespace
@@ -111,7 +120,6 @@ void path_world::step(unsigned id) {
                             is_drill,
                             proxmox};
     input.network.port = ports[id];
-    input.network.of_services = input.network.of_guests = reach_of(input.network);
     input.votes.has_device_vote = with_vote.contains(id);
     own.has_seen_all |= own.members == nodes_.size();
     const unsigned of_device = with_vote.contains(id) ? votes.of_device : 0;
@@ -150,7 +158,16 @@ void path_world::step(unsigned id) {
     if (sense) {
         sense(id, input);
     } else {
+        std::set<std::uint32_t> answered;
+        for (unsigned other = 1; other <= nodes_.size(); ++other) {
+            if (hosts[other].serves_nodes_alone
+                    ? !hosts[other].has_lost_other_network
+                    : ports[other] == ringd::port_state::gateway_answers) {
+                answered.insert(other);
+            }
+        }
         input.network.report = report_of(input.network);
+        input.network.contacts = contacts_of(input.network, answered);
     }
     if (without_report.contains(id)) {
         input.network.report.reset();
@@ -184,7 +201,7 @@ void path_world::boot(unsigned id, milliseconds delay) {
 
 bool path_world::is_closed(unsigned one, unsigned other) const {
     const ringd::path_decision& decision = nodes_[one - 1].decision;
-    return decision.peers.contains(other) && decision.closes_ring_to(other);
+    return decision.peers.contains(other) && !decision.passes_corosync_to(other);
 }
 
 std::set<unsigned> path_world::marked() const {

@@ -128,19 +128,16 @@ TEST(relayed_services, leave_if_the_relay_works_only_now_and_then) {
 }
 
 // In a whole world, the node stays out without this rule too.
-TEST(closing_policy, waits_for_evidence_before_it_admits_a_new_node) {
-    using ringd::closing_policy;
-    ringd::path_rules settings = host_world(2, {shared}).rules(1);
-    settings.services = ringd::service_rule::close;
-    const ringd::closing_input input{.evidence = {ringd::split_verdict::all_are_served},
-                                     .has_corosync = true,
-                                     .hears_others = true};
-    closing_policy policy;
+TEST(arrival_policy, waits_for_the_views_before_it_admits_a_new_node) {
+    ringd::arrival_policy policy;
     for (milliseconds now = 100ms; now <= 3s; now += 100ms) {
-        policy.step(settings, input, now, 100ms);
-        ASSERT_EQ(policy.gate() == diskhb::rules::ring_gate::arriving,
-                  now < closing_policy::first_evidence)
-            << now.count();
+        policy.step({.may_close = true,
+                     .needs_proof = true,
+                     .has_corosync = true,
+                     .hears_others = true,
+                     .is_proven = true},
+                    now, 100ms);
+        ASSERT_EQ(policy.is_arriving(), now < ringd::arrival_policy::first_proof) << now.count();
     }
 }
 

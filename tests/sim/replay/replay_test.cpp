@@ -100,7 +100,7 @@ TEST_F(recorded_node, saves_the_minute_before_a_close) {
     EXPECT_THAT(result.notes, IsEmpty());
     EXPECT_GE(result.length, 60s);
     EXPECT_LE(result.length, 71s);
-    EXPECT_THAT(result.reasons, Contains(HasSubstr("split=unserved evidence=closes")));
+    EXPECT_THAT(result.reasons, Contains(HasSubstr("gate=closed case=unproven")));
     restart();
     run(10s);
     EXPECT_THAT(files("close"), SizeIs(1));
@@ -139,7 +139,7 @@ TEST_F(recorded_node, logs_each_change_of_a_reason_once) {
     EXPECT_THAT(lines_with("paths: "), SizeIs(4));
     set_cable(false);
     run(10min);
-    EXPECT_THAT(lines_with("evidence=closes"), ElementsAre(HasSubstr("clients=lost")));
+    EXPECT_THAT(lines_with("gate=closed case=unproven"), SizeIs(2));
     EXPECT_LT(lines_with("paths: ").size(), 30U);
 }
 

@@ -8,6 +8,8 @@ namespace {
 
 // The mean age of a beat at a step.
 constexpr time beat_age = 50ms;
+// A ring that has carried a split for so long has had its proof.
+constexpr time proof_held = 500ms;
 constexpr time peer_timeout = 1s;
 constexpr std::chrono::microseconds round_trip{200};
 constexpr time receipt_time = 10ms;
@@ -30,7 +32,7 @@ simulated_daemon::simulated_daemon(const daemon_surroundings& around, ringd::dae
       sensor_(config_,
               {[this](const auto& destination, const auto&) { return kernel_.way_to(destination); },
                [](const std::string&) { return std::optional<std::uint32_t>(0); }},
-              files.network.serves_nodes_alone),
+              files.network, static_cast<std::uint32_t>(incarnation_)),
       peers_(config_, incarnation_, files.subnets) {
     heard_at_.fill(long_ago);
     for (unsigned other = 0; other < at_.the.nodes; ++other) {
@@ -134,12 +136,18 @@ void simulated_daemon::step_paths() {
         [](ringd::path_policy& policy, const auto& rules, const auto& input, clock_time when)
             -> const ringd::path_decision& { return policy.step(rules, input, when); }));
 
-    closed_ = shut_ = 0;
+    closed_ = unlinked_ = shut_ = 0;
     for (const auto& [node_id, choice] : outcome().decision.peers) {
-        closed_ |= outcome().decision.closes_ring_to(node_id) ? only(node_id - 1) : 0;
+        closed_ |= outcome().decision.passes_corosync_to(node_id) ? 0 : only(node_id - 1);
+        unlinked_ |= choice.keeps_link ? 0 : closed_ & only(node_id - 1);
         shut_ |= choice.is_shut ? only(node_id - 1) : 0;
         muted_[node_id - 1] = seen_.own->tables ? choice.muted : 0;
     }
+    const bool is_carrying = std::ranges::any_of(outcome().decision.peers, [&](const auto& each) {
+        return each.second.is_apart && over_open_ring(each.first - 1) != nullptr;
+    });
+    carried_for_ = is_carrying ? carried_for_ + tick : 0ms;
+    at_.record.has_carried |= carried_for_ >= proof_held;
     files_.network = outcome().record;
     if (outcome().asks_corosync) {
         ask_corosync();
@@ -211,9 +219,11 @@ void simulated_daemon::review_flows(ringd::network_findings& findings) {
     }
 }
 
-bool simulated_daemon::send_by_ring(unsigned to) {
+bool simulated_daemon::send_by_ring(unsigned to, bool is_data) {
     ++rings_.front().packets;
-    return over_open_ring(to) != nullptr;
+    const simulated_daemon* const other = over_volume(to);
+    return is_data ? over_open_ring(to) != nullptr
+                   : other != nullptr && !has(unlinked_, to) && !has(other->unlinked_, node_);
 }
 
 bool simulated_daemon::send_by_network(unsigned to, unsigned link, bool is_data, bool arrives) {
@@ -255,16 +265,16 @@ void simulated_daemon::tell_reasons() {
         }
         tell(fmt::format("ring to n{}", node_id), text + (choice.muted != 0 ? ", muted" : ""));
     }
-    constexpr std::array reaches{"lost", "not known", "by carrier", "served"};
-    tell("clients", reaches.at(static_cast<std::size_t>(found.input.network.of_services)));
     tell("uncarried", peers_.why_uncarried());
     for (const auto& [name, port] : relay_.covered()) {
         const std::uint32_t neighbour = port.policy.neighbour();
         tell("relay for " + name,
-             neighbour == 0
-                 ? "off"
-                 : fmt::format("by n{}, {}", neighbour,
-                               found.input.network.is_relayed ? "proven" : "not proven"));
+             neighbour == 0 ? "off"
+                            : fmt::format("by n{}, {}", neighbour,
+                                          std::ranges::any_of(found.input.network.contacts,
+                                                              &rules::network_contact::is_relayed)
+                                              ? "proven"
+                                              : "not proven"));
     }
     for (const std::string& each :
          reasons_.take(paths_.config().rules, found.input, found.decision)) {
@@ -284,16 +294,32 @@ void simulated_daemon::step_sensor() {
         reading_.tables = std::make_shared<const net::host_network>(kernel_.tables());
     }
     sensor_.judge(*seen_.peers, reading_);
-    reading_.answers.clear();
+    reading_.answers = std::exchange(next_frames_, {});
     reading_.relayed_answers.clear();
     for (const auto& each : sensor_.finish(std::chrono::steady_clock::time_point(now()))) {
         ask(each);
     }
 }
 
+// A node that takes its step later in this tick must not hear the frame sooner than the others.
+void simulated_daemon::broadcast(unsigned network, std::uint32_t call_sign) {
+    for (unsigned to = 0; to < at_.the.nodes; ++to) {
+        simulated_daemon* const other = running(to);
+        if (to != node_ && other != nullptr &&
+            around_.wires.passes(node_, to, network, packet::frame)) {
+            (to > node_ ? other->next_frames_ : other->reading_.answers)
+                .push_back(
+                    {ringd::question_kind::frame, kernel_.interface_of(network), {}, call_sign});
+        }
+    }
+}
+
 void simulated_daemon::ask(const ringd::outgoing_question& one) {
     using enum ringd::question_kind;
     const unsigned network = plan_.network_at(one.interface_index);
+    if (one.kind == frame) {
+        return broadcast(network, one.token);
+    }
     const unsigned whom = address_plan::place_of(one.address).who;
     const ringd::answer reply{one.kind, one.interface_index, one.address, one.token,
                               plan_.shown_mac_of(whom, network)};

@@ -48,7 +48,7 @@ class simulated_daemon {
     const ringd::path_outcome& outcome() const { return paths_.outcome(); }
 
     // A packet of knet that this node sends. Both return whether it arrives, on whichever way.
-    bool send_by_ring(unsigned to);
+    bool send_by_ring(unsigned to, bool is_data);
     bool send_by_network(unsigned to, unsigned link, bool is_data, bool arrives);
     bool mutes(unsigned from, unsigned link) const { return has(muted_[from], link); }
 
@@ -94,6 +94,7 @@ class simulated_daemon {
     void tell_reasons();
 
     void step_sensor();
+    void broadcast(unsigned network, std::uint32_t call_sign);
     void ask(const ringd::outgoing_question& one);
 
     void step_peers();
@@ -125,14 +126,17 @@ class simulated_daemon {
     by_node<std::array<std::unique_ptr<tapped_flow>, knet::links_most>> flows_{};
     ringd::packet_mark marks_ = 0;
     ringd::path_core paths_{rings_};
-    node_set closed_ = 0;  // to knet
-    node_set shut_ = 0;    // to all but the relay's proof
+    node_set closed_ = 0;    // to Corosync's messages
+    node_set unlinked_ = 0;  // to knet's pings
+    time carried_for_{0};
+    node_set shut_ = 0;  // to all but the relay's proof
     by_node<unsigned> muted_{};
     ringd::reason_watch reasons_;
     std::map<std::string, std::string> told_;  // by subject
 
     ringd::sensor_core sensor_;
     ringd::host_reading reading_;
+    std::vector<ringd::answer> next_frames_;
     ringd::snapshot seen_;
 
     ringd::peer_carrier peers_;

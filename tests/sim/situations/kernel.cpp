@@ -73,6 +73,10 @@ net::host_network kernel::tables() const {
             }
             add_neighbours(network, index, found);
         }
+        if (network == the.serves_on && the.server == server_kind::sr_iov) {
+            found.with_virtual_functions.insert(
+                the.nics == nics_kind::trunk ? address_plan::trunk_nic : index);
+        }
         if (network == the.serves_on) {
             add_services(index, found);
         }

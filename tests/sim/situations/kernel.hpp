@@ -19,6 +19,7 @@ class kernel {
     bool hangs() const;
     net::host_network tables() const;
     std::optional<net::way_to> way_to(const net::ip_address& destination) const;
+    int interface_of(unsigned network) const;
 
   private:
     bool has_cable_to(unsigned other, unsigned mesh) const;
@@ -26,7 +27,6 @@ class kernel {
     void add_mesh(unsigned network, net::host_network& found) const;
     void add_services(int index, net::host_network& found) const;
     void add_neighbours(unsigned network, int index, net::host_network& found) const;
-    int interface_of(unsigned network) const;
 
     const stage& at_;
     const wiring& wires_;

@@ -117,6 +117,7 @@ struct run_record {
     std::vector<std::string> left_twice;
     std::vector<std::string> stuck;
     std::vector<std::string> amiss;
+    bool has_carried = false;  // the ring has carried a split
     std::vector<std::string> trace;
 };
 

@@ -177,7 +177,8 @@ json json_of(const run_record& run, bool has_trace) {
                {"twice_s", seconds_of(run.twice)},
                {"left_twice", run.left_twice},
                {"stuck", run.stuck},
-               {"amiss", run.amiss}};
+               {"amiss", run.amiss},
+               {"has_carried", run.has_carried}};
     for (const auto& [client, outages] : run.outages) {
         json& list = phase["outages"][client] = json::array();
         for (const auto& [begin, end] : outages) {

@@ -261,7 +261,7 @@ quorum::moment world::arbiter_moment() const {
 bool world::carry(unsigned from, unsigned to, unsigned link, knet::content what) {
     simulated_daemon* const sender = running(from);
     if (link == at_.the.links.size()) {
-        return sender != nullptr && sender->send_by_ring(to);
+        return sender != nullptr && sender->send_by_ring(to, what == knet::content::data);
     }
     // Pings have the same luck in the control.
     const bool is_data = what == knet::content::data;

@@ -38,10 +38,10 @@ TEST_F(network_record_test, reads_the_line_of_version_0_6_0) {
 }
 
 TEST_F(network_record_test, keeps_the_places_of_the_words) {
-    const network_record record{true, true, true, true, 4, 2, {2, 7}};
+    const network_record record{true, true, true, true, 4, 2, {2, 7}, {{"eth1", "192.0.2.9"}}};
     ASSERT_EQ(write_network_record(folder_ + "/diskhbd.sock", record), "");
     EXPECT_THAT(content_of(folder_ + "/diskhbd.network"),
-                testing::MatchesRegex("1 1 0 0 1 0 [0-9]+ 0 1 4 2 1 2 7\n"));
+                testing::MatchesRegex("1 1 0 0 1 0 [0-9]+ 0 1 4 2 1 2 7 seen eth1 192.0.2.9\n"));
     EXPECT_EQ(read_network_record(folder_ + "/diskhbd.sock"), record);
 }
 

@@ -58,31 +58,44 @@ TEST(network_use, is_for_the_nodes_alone_only_without_any_other_sign) {
     std::vector<two_networks> hosts(8);
     hosts[0].gateways.push_back({{}, ip("10.1.0.254"), 1, {}});
     hosts[1].addresses.push_back({1, "", ip("10.1.0.100"), 24});
-    const int vlan = hosts[2].add("vlan", 0, 1);  // on the same port, and without a gateway
-    hosts[2].addresses.push_back({vlan, "", ip("10.3.0.1"), 24});
-    hosts[2].addresses.push_back({vlan, "", ip("10.3.0.100"), 24});
-    const int bridge = hosts[3].add("bridge");
-    hosts[3].add("vlan", bridge, 1);
-    hosts[3].add("tun", bridge);
-    hosts[4].forwarding = {{1, {}, {4}, 0, true}};
+    hosts[2].with_virtual_functions = {1};
+    hosts[3].forwarding = {{1, {}, {4}, 0, true}};
+    hosts[4].neighbours = {{1, ip("10.1.0.9"), {8}}};
     hosts[5].links[0].kind = "openvswitch";
     hosts[6].gateways.clear();
     hosts[7].addresses.erase(hosts[7].addresses.begin());
     for (std::size_t index = 0; index < hosts.size(); ++index) {
-        EXPECT_EQ(hosts[index].use().users, index < 5 ? port_users::clients : port_users::unknown)
+        EXPECT_EQ(hosts[index].use().users, index < 4 ? port_users::clients : port_users::unknown)
             << index;
     }
 }
 
-TEST(network_use, counts_no_bare_bridge_no_storage_and_no_address_that_ipv6_has_chosen) {
+TEST(network_use, keeps_the_clients_of_a_vlan_apart_from_those_of_its_nic) {
     two_networks host;
-    host.links[0].kind = "bridge";
-    host.add("", 1);
+    host.links[0].kind = "macvlan";  // hides no more than a VLAN does
+    const int vlan = host.add("vlan", 0, 1);
+    host.addresses.push_back({vlan, "", ip("10.3.0.100"), 24});  // perhaps a virtual IP
+    const int bridge = host.add("bridge");
+    host.add("vlan", bridge, 1);
+    host.add("tun", bridge);
+    for (const attached_network& each : host.networks()) {
+        EXPECT_EQ(each.clients == client_sign::none, each.link.index == 1) << each.link.index;
+    }
+}
+
+TEST(network_use, counts_no_bridge_within_the_host_no_storage_and_no_address_of_ipv6) {
+    two_networks host;
+    const int within = host.add("bridge");
+    host.addresses.push_back({within, "", ip("172.17.0.1"), 16});
+    host.add("tun", within);
     host.addresses.push_back({1, "", ip("fd00::1234"), 64, true});
     host.addresses.push_back({host.add(""), "", ip("10.4.0.1"), 24});
     for (const attached_network& each : host.networks()) {
         EXPECT_EQ(each.clients, each.link.index == 2 ? client_sign::possible : client_sign::none);
     }
+    host.links[0].kind = "bridge";
+    host.add("", 1);
+    EXPECT_EQ(host.networks().front().clients, client_sign::possible);
     host.add("tun", 1);
     EXPECT_EQ(host.networks().front().clients, client_sign::certain);
 }

@@ -61,7 +61,7 @@ std::string obstacle_of(const plan_facts& input) {
 TEST(service_plan, closes_by_default_and_names_both_exceptions) {
     auto input = new_cluster(2);
     EXPECT_EQ(rule_of(input), "close");
-    EXPECT_THAT(words_of(input), AllOf(HasSubstr("closes within 2 s"), HasSubstr("6.6 s again"),
+    EXPECT_THAT(words_of(input), AllOf(HasSubstr("shuts at once"), HasSubstr("6.6 s later"),
                                        Not(HasSubstr("stay joined"))));
     input.wish.with_quorum = true;
     EXPECT_THAT(words_of(input), HasSubstr("stay joined"));
@@ -72,7 +72,7 @@ TEST(service_plan, closes_on_proxmox) {
     input.pacemaker.runs = false;
     input.master = input.conf;
     EXPECT_EQ(rule_of(input), "close");
-    EXPECT_THAT(words_of(input), AllOf(HasSubstr("HA guests"), HasSubstr("closes within 2 s")));
+    EXPECT_THAT(words_of(input), AllOf(HasSubstr("HA guests"), HasSubstr("shuts at once")));
 }
 
 TEST(service_plan, closes_without_the_package_of_the_agents) {

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// What frames and pings prove on the network that has split.
+#include <gtest/gtest.h>
+
+#include "plugin/sensor/node_hearing.hpp"
+
+namespace diskhb::paths_sim::hearing_tests {
+namespace {
+
+using ringd::answer;
+using ringd::question_kind;
+
+const net::ip_address other{net::ip_family::v4, {192, 0, 2, 2}};
+constexpr int nic = 1;
+constexpr int ring = 9;
+const answer frame{question_kind::frame, nic, {}, 4711};
+
+class split_network : public testing::Test {
+  protected:
+    // Whether the other node is heard after so many steps with these answers.
+    bool run(unsigned steps, const std::vector<answer>& answers, bool has_carrier = true) {
+        const std::array missed{ringd::missed_node{2, frame.token, other}};
+        bool is_heard = false;
+        for (unsigned step = 0; step < steps; ++step) {
+            ringd::question_list questions;
+            is_heard = !hearing_
+                            .step({nic, other.family, true, true, false, has_carrier}, missed,
+                                  answers, questions)
+                            .empty();
+        }
+        return is_heard;
+    }
+
+  private:
+    ringd::node_hearing hearing_;
+};
+
+TEST_F(split_network, takes_only_the_frames_of_that_node_on_that_nic) {
+    EXPECT_FALSE(run(2, {{frame.kind, nic, {}, 1}, {frame.kind, ring, {}, frame.token}}));
+    EXPECT_FALSE(run(2, {frame}));
+    EXPECT_TRUE(run(1, {frame}));
+    EXPECT_FALSE(run(4, {}));
+}
+
+TEST_F(split_network, gives_arp_its_time_when_the_carrier_returns) {
+    run(1, {}, false);
+    EXPECT_FALSE(run(12, {frame}));
+    EXPECT_TRUE(run(3, {frame}));
+}
+
+TEST_F(split_network, gives_arp_its_time_when_a_silence_ends) {
+    run(17, {});
+    EXPECT_FALSE(run(12, {frame}));
+    EXPECT_TRUE(run(3, {frame}));
+}
+
+TEST_F(split_network, remembers_pings_whose_replies_have_gone_into_the_ring) {
+    EXPECT_FALSE(run(3, {frame, {question_kind::ping, ring, other}}));
+    EXPECT_FALSE(run(100, {frame}));
+}
+
+}  // namespace
+}  // namespace diskhb::paths_sim::hearing_tests
