@@ -190,7 +190,8 @@ this node. Each finding names a fix, and is an _error_, _advice_, a _note_, or _
 The command exits with 0 if the cluster is protected, and otherwise with 1.
 
 *-v*, *--verbose*
-	Also prints the notes.
+	Also prints the notes, and the table "What happens if", which says for each common fault whether anything would move.
+	*setup --apply* ends with the same table.
 
 *--local*
 	Does not ask the other nodes.

@@ -89,15 +89,22 @@ This table decides what diskhbd does when the network fails. *systemctl reload d
 *services* = "close" | "move" | "stay"
 	What happens when the network splits the cluster. _outages.md_ has the rules and their exceptions.
 
-	With "close", the ring stays open only while diskhbd has evidence that this harms no client. Otherwise the ring
-	closes within 2 s, and the cluster acts as it does without diskhb. On Proxmox VE, the ring closes only while there
+	With "close", the ring stays open only while it is proven that a failover would help no client. Otherwise the ring
+	closes at once, and the cluster acts as it does without diskhb. On Proxmox VE, the ring closes only while there
 	are HA guests.
 
-	"move" is the same, but the relay counts as no evidence. Use it if you have clients that the relay cannot carry.
+	"move" is the same, but the relay counts as no proof. Use it if you have clients that the relay cannot carry.
 
 	With "stay", the ring stays open. Only your own location rules then move a service.
 
-	Default: "close" on a node where Pacemaker or Proxmox VE has ever run beside diskhbd. Elsewhere the ring stays open.
+	Default: "close" on a node where Pacemaker or Proxmox VE has ever run beside diskhbd, and while any node has a
+	virtual IP, a guest, or a NIC with virtual functions. Otherwise the ring stays open.
+
+*client_networks* = ["_INTERFACE_", ...]
+	The interfaces by which clients reach the nodes, such as ["eth1"]. In a split, the other networks then count only if
+	they have a virtual IP, a guest, virtual functions or storage. Use the same list on all nodes. A node that has none of
+	these interfaces ignores the key, and *diskhb check -v* says so. Default: every network that is not plainly the
+	nodes' own.
 
 *relay* = true | false
 	Whether a neighbour answers for the addresses of a node whose NIC has failed, and passes its packets through the

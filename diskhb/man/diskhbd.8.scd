@@ -16,8 +16,8 @@ diskhbd - carries a Corosync link over a shared volume
 creates the network interface *dhb0*, writes the packets that Corosync sends there to the volume, and reads those of the
 other nodes. Corosync uses the ring when the network fails.
 
-diskhbd also watches the network. If the ring would keep a node in the cluster that its clients cannot reach, diskhbd
-closes the ring to that node; see _outages.md_.
+diskhbd also watches the network. When that splits, diskhbd closes the ring, unless it is proven that a failover
+would help no client; see _outages.md_.
 
 The daemon runs on every node, and starts before Corosync. *diskhb setup* configures and starts it. It takes the nodes
 and their addresses from corosync.conf(5), and all other settings from diskhb.toml(5).
