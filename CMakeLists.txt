@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-cmake_minimum_required(VERSION 3.22)
+# The packages are built with the tools of each distribution, so the oldest of those is the minimum.
+cmake_minimum_required(VERSION 3.22...4.4)
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
     # Defaults for a build without a preset. They must precede project(), which sets others.
     set(CMAKE_BUILD_TYPE Release CACHE STRING "The type of the build")
@@ -9,9 +10,10 @@ if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
 endif()
 project(diskhb VERSION 0.7.0 DESCRIPTION "A cluster ring over a shared block volume" LANGUAGES C CXX)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 if(PROJECT_IS_TOP_LEVEL)
     set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -41,9 +43,6 @@ set(DISKHB_UDEV_DIR lib/udev/rules.d CACHE STRING "Where udev finds rules of pac
 include(GNUInstallDirs)
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
-if(POLICY CMP0167)
-    cmake_policy(SET CMP0167 NEW)  # use Boost's own package file; CMake 3.30 warns otherwise
-endif()
 find_package(Boost 1.78 REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)

@@ -96,7 +96,7 @@ void quorum::follow_arbiter(const moment& now) {
 
 node_set quorum::winner(node_set known, node_set take_over) const {
     const auto rank = [&](node_set side) {
-        const voter& first = nodes_[lowest(side & known)];
+        const voter& first = nodes_.at(lowest(side & known));
         const bool is_active = first.has_vote && !is_syncing(lowest(side & known));
         const bool claims = kind_ == cluster_kind::tie_breaker && (side & take_over) != 0;
         return std::tuple(size_of(side), size_of(side & known), is_active, claims, first.has_vote,

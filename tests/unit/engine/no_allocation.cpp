@@ -102,6 +102,7 @@ TEST_P(no_allocation, happens_while_data_flows) {
 TEST_P(no_allocation, check_detects_an_allocation) {
     test::begin_counting();
     const auto made = std::make_unique<std::vector<int>>(10);
+    asm volatile("" : : "r"(made.get()) : "memory");  // or the compiler may omit both
     EXPECT_EQ(test::end_counting(), 2U);
     EXPECT_EQ(made->size(), 10U);
 }
