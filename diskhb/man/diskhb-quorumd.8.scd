@@ -14,7 +14,7 @@ diskhb-quorumd - a quorum device for Corosync on shared volumes
 
 *diskhb-quorumd* gives Corosync a _quorum disk_, which is a quorum device in the sense of votequorum(5). When the
 cluster splits, the nodes use 1, 3 or 5 shared volumes to agree on one partition, and that partition gets the device's
-vote. The daemon runs on every node, and needs no ring. *diskhb setup --quorum* configures and starts it.
+vote. The daemon runs on every node, and needs no ring. *diskhb setup --quorum*=_MODE_ configures and starts it.
 
 In the mode _tie-breaker_, the disk decides between two halves of the cluster. In the mode _last-man-standing_, even a
 single node can go on.

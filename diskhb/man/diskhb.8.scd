@@ -93,7 +93,8 @@ These options add a quorum disk; see _quorum-disk.md_. On nodes with pcs, instal
 
 *--quorum*[=_MODE_]
 	Also uses the volume as a quorum disk. The mode _tie-breaker_ lets half of an even number of nodes go on. The mode
-	_last-man-standing_, the default for a new disk, lets a single node go on. The mode _none_ removes the quorum disk.
+	_last-man-standing_ lets a single node go on, but while a node is down, even a majority needs the volume. The mode
+	_none_ removes the quorum disk. A new disk needs its mode; without one, an existing disk keeps its own.
 
 	To change the mode of a running cluster, name the new one. The command refuses a quorum disk in which *quorum check*
 	would find an error, such as a watchdog timeout of SBD below 15 s.

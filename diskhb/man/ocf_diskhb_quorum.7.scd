@@ -14,7 +14,7 @@ interval=10s timeout=20s++
 
 # DESCRIPTION
 
-This agent shows Pacemaker the state of the quorum disk. *diskhb setup --quorum* creates it as a clone on all nodes. It
+This agent shows Pacemaker the state of the quorum disk. *diskhb setup --quorum*=_MODE_ creates it as a clone on all nodes. It
 only reports, so its start and stop do not affect diskhb-quorumd(8).
 
 While a volume is lost or the daemon does not answer, the monitor returns _degraded_. Pacemaker shows this, and restarts

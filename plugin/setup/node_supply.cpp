@@ -108,6 +108,20 @@ void refuse_outdated(const plan_facts& input) {
     }
 }
 
+// Neither mode is harmless in every cluster, so none is the default.
+void require_quorum_mode(const plan_facts& input) {
+    const bool is_new =
+        !input.config.has_quorum && !input.conf.has_our_device() && input.planned_text.empty();
+    if (is_new && input.wish.with_quorum && input.wish.quorum_mode.empty()) {
+        throw setup_error(
+            exit_usage,
+            "--quorum: a new quorum disk needs its mode. With --quorum=tie-breaker, half of an "
+            "even number of nodes can go on, and a majority never needs the LUN. With "
+            "--quorum=last-man-standing, one node can go on, but while a node is down, a stall of "
+            "the LUN stops even a majority");
+    }
+}
+
 }  // namespace
 
 void find_config(plan_facts& input) {
@@ -123,6 +137,7 @@ void find_config(plan_facts& input) {
         config = *theirs;
         input.is_config_borrowed = true;
     }
+    require_quorum_mode(input);
     if (!wish.is_repair()) {
         return;
     }

@@ -32,8 +32,8 @@ def start_pcsd(lab):
 def set_up(lab, shell, volume):
     """`diskhb setup` on both nodes; returns how long it took."""
     began = pace.now()
-    lab.n1.run(f"diskhb setup --{shell} --volume {volume} --quorum --seconds 1 --apply", timeout=SETUP_S)
-    lab.n2.run(f"diskhb setup --{shell} --volume {volume} --quorum --seconds 1 --apply --link 1", timeout=SETUP_S)
+    lab.n1.run(f"diskhb setup --{shell} --volume {volume} --quorum=last-man-standing --seconds 1 --apply", timeout=SETUP_S)
+    lab.n2.run(f"diskhb setup --{shell} --volume {volume} --quorum=last-man-standing --seconds 1 --apply --link 1", timeout=SETUP_S)
     took = pace.now() - began
     whole(lab)
     for node in lab.nodes:

@@ -73,7 +73,7 @@ def lifecycle(lab):
     expect(120, "both nodes are quorate", lambda: members(lab) and all(last(node)["quorate"] for node in lab.nodes))
     stream, began = Stream(lab), pace.now()
     for node in lab.nodes:
-        node.run(f"diskhb setup --crm --volume {VOLUME} --quorum --seconds 0 --no-agents --apply", timeout=900)
+        node.run(f"diskhb setup --crm --volume {VOLUME} --quorum=last-man-standing --seconds 0 --no-agents --apply", timeout=900)
     set_ping_timeout(lab, 4000, 8000)  # the ring's timeout is doubled, as in all guests
     lab.on_nodes("systemctl restart diskhbd")  # forgets the latencies under the load of crmsh
     whole(lab)

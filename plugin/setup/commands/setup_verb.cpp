@@ -550,8 +550,7 @@ verb add_setup(CLI::App& app) {
     add_volume_options(*command, *options);
     command->add_flag("--quorum")
         ->description(
-            "add a quorum disk, or change its mode: =tie-breaker, =last-man-standing (the default) "
-            "or =none")
+            "add a quorum disk, or change its mode: =tie-breaker, =last-man-standing or =none")
         ->each(
             [wish = options.get()](const std::string& value) { read_quorum_flag(value, *wish); });
     command->add_flag("--apply", options->apply, "take the steps; without it, only print the plan");

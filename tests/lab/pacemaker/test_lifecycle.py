@@ -42,7 +42,7 @@ def set_up_and_drill(lab, report):
     report.step("set up")
     first = lab.nodes[0]
     for node in lab.nodes:
-        shell(node, f"diskhb setup --crm --volume {OLD} --quorum --seconds 0 --link 1 --apply")
+        shell(node, f"diskhb setup --crm --volume {OLD} --quorum=last-man-standing --seconds 0 --link 1 --apply")
     wait_link(lab, 1, True, 60)
     wait_until(lambda: all(node.device().votes for node in lab.nodes), 60, "the vote of the device")
     report.step("drill")

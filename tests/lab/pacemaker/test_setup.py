@@ -45,7 +45,7 @@ class Administrator:
                              f"{text.strip().splitlines()[-1][:90]} (after {took_s:.1f} s)")
 
     def setup(self, node):
-        words = ["diskhb", "setup", f"--{SHELL}", "--volume", self.lab.volume.path(node), "--quorum",
+        words = ["diskhb", "setup", f"--{SHELL}", "--volume", self.lab.volume.path(node), "--quorum=last-man-standing",
                  "--seconds", "1", "--apply"]
         if node is not self.first:
             words += ["--link", "1"]

@@ -23,7 +23,7 @@ from watch import Watch
 
 RESULT = "RESULT "
 CONTROL, RING, TIES, LAST_MAN = "control", "ring", "tie-breaker", "last-man-standing"
-OPTIONS = {RING: [], TIES: [TIE_BREAKER], LAST_MAN: ["--quorum"]}
+OPTIONS = {RING: [], TIES: [TIE_BREAKER], LAST_MAN: ["--quorum=last-man-standing"]}
 # "pair" has no two_node, like two nodes of Proxmox VE.
 CLUSTERS = {"2": {"nodes": 2}, "pair": {"nodes": 2, "two_node": False}, "3": {"nodes": 3}, "4": {"nodes": 4}, "5": {"nodes": 5},
             "2-slow": {"nodes": 2, "token_ms": 30000}, "pair-slow": {"nodes": 2, "two_node": False, "token_ms": 30000}}

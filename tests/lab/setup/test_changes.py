@@ -73,7 +73,7 @@ def volumes_at_start(node):
 def body(lab, report):
     lab.install()
     add_shim(lab)
-    lab.set_up("--quorum")
+    lab.set_up("--quorum=last-man-standing")
     for node in lab.nodes:
         shell(node, f"cd /run; touch /usr/sbin/pcs; cp -P {LUN} alias; for name in blank second foreign unsealed; do fallocate -l 8M $name; chmod 666 $name; done;"
                     "for how in 'second --cluster lab --seal' 'foreign --cluster other' 'unsealed --cluster lab'; do diskhb format $how --slots 4; done;"

@@ -24,7 +24,7 @@ STEPS = {"checked": "corosync -t", "configured": "cp -p", "planned": "--now disk
 
 
 def command(lab):
-    return ["setup", "--volume", lab.volume.device, "--quorum", "--seconds", "0", "--apply"]
+    return ["setup", "--volume", lab.volume.device, "--quorum=last-man-standing", "--seconds", "0", "--apply"]
 
 
 def losses(node):

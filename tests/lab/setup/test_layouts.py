@@ -157,7 +157,7 @@ def sites(lab, report):
     words = lab.name_volumes()[1:-1]
     add_volume(lab, "third", "file")
     set_up(lab, report, [*words[:-1], "/run/none"], "map the volume", [first])
-    set_up(lab, report, [*words, "--quorum"], "--quorum-volume", [first])
+    set_up(lab, report, [*words, "--quorum=last-man-standing"], "--quorum-volume", [first])
     first.run(["sh", "-ec", f"truncate -s 32M {lab.dir}/used; mkswap {lab.dir}/used"])
     set_up(lab, report, [*words[:3], f"{lab.dir}/used", *words[4:]], "name an empty volume", [first])
     set_up(lab, report, [*words[:3], words[5], words[4], words[3]], "--copy-to and --receive are swapped", [first])

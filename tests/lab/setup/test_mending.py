@@ -68,7 +68,7 @@ def guards(lab, report):
 
 def status(lab, report):
     first, second, _ = lab.nodes
-    lab.set_up("--quorum")
+    lab.set_up("--quorum=last-man-standing")
     report.check(len(typed(first, "check").splitlines()) == 1, "the check of a new cluster has more than a line")
     typed(first, "check", "--verbose", says="note +no drill")
     wait_until(lambda: 'diskhb_protection{state="protected"} 1' in diskhb(first, "metrics").stdout, 60, "the metric", 1)
@@ -120,7 +120,7 @@ def sent_on(node, link):
 
 def mends(lab, report):
     first, second, third = lab.nodes
-    lab.set_up("--quorum", "--no-peers")
+    lab.set_up("--quorum=last-man-standing", "--no-peers")
     before = quorum_losses(first)
     typed(first, *MEND, says="Nothing was changed")
     report.step("a node is installed anew, after a change of the authkey")
@@ -177,7 +177,7 @@ def slots(lab, report):
     """A new node needs the slot of one that has left."""
     first, second, third = lab.nodes
     typed(first, "format", LUN, "--cluster", "lab", "--slots", "3", "--seal")
-    lab.set_up("--quorum")
+    lab.set_up("--quorum=last-man-standing")
     conf, before = first.log_text(CONF), quorum_losses(first)
     lab.power_off(third)
     shell(third, "rm -rf /etc/diskhb/* /var/lib/diskhb/* /etc/systemd/system/corosync.service.wants")

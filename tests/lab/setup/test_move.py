@@ -15,7 +15,7 @@ def body(lab, report):
     first, new = lab.nodes[0], Volume(lab, "file", lab.volume.size_bytes, "new")
     new.create()
     lab.install()
-    shell(first, f"diskhb setup --volume {lab.volume.device} --quorum --apply")
+    shell(first, f"diskhb setup --volume {lab.volume.device} --quorum=last-man-standing --apply")
     key_id, stream = first.ring_status()["seal_key_id"], Stream(lab, rate=20).start()
     for node in lab.nodes:
         shell(node, f"echo {lab.seal_key.strip()} >>/etc/diskhb/key")

@@ -68,7 +68,7 @@ def set_up(lab, report, words):
     before = [node.log_text(CONF) for node in lab.nodes]
     first, last, second = lab.nodes
     report.check("n1 is ready (1 of 3). Next, on n2, n3" in typed(report, first, *words), "the first node does not name the others")
-    other = typed(report, second, *(word for word in words if word != "--quorum"))
+    other = typed(report, second, *(word for word in words if word != "--quorum=last-man-standing"))
     report.check("n1 (which waits with other options" in other, "a node without --quorum is not told")
     report.check("(2 of 3). Next, on n2," in typed(report, second, *words), "the second node does not name the last")
     report.check([node.log_text(CONF) for node in lab.nodes] == before, "corosync.conf has changed before the last node was ready")
@@ -112,7 +112,7 @@ def body(lab, report):
     before = node.log_text(CONF)
     token_ms = node.cmap("runtime.config.totem.")["runtime.config.totem.token"]
     # A measurement on a busy machine would rightly raise the token.
-    words = ["setup", "--volume", lab.volume.path(node), "--quorum", "--seconds", "1" if KIND == "plain" else "0", "--apply"]
+    words = ["setup", "--volume", lab.volume.path(node), "--quorum=last-man-standing", "--seconds", "1" if KIND == "plain" else "0", "--apply"]
     typed(report, node, *words[:-1])
     stream = Stream(lab, rate=20).start()
     report.step("two commands")

@@ -14,7 +14,7 @@ from scenario import run
 
 LAYOUT = sys.argv[1]
 PROTECTED = "(?<!not )protected: cluster"
-NAMED = {"lun": ["--volume", "/run/a"], "quorum": ["--volume", "/run/a", "--quorum"], "luns": ["--volume", "/run/a", "--volume", "/run/b"],
+NAMED = {"lun": ["--volume", "/run/a"], "quorum": ["--volume", "/run/a", "--quorum=last-man-standing"], "luns": ["--volume", "/run/a", "--volume", "/run/b"],
          "sites": ["--volume", "/run/send", "--copy-to", "/run/remote", "--receive", "/run/copy"]}[LAYOUT]
 # The first array has the volumes that fail. At two sites, n3 joins n1.
 FIRST_ARRAY, SECOND_ARRAY = {"luns": ("a", "b"), "sites": ("ac", "bd")}.get(LAYOUT, ("a", ""))

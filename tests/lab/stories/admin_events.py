@@ -38,7 +38,7 @@ async def set_up(stage, _):
     lab = stage.lab
     if lab.shape["rings"] or stage.lab.is_control:
         return False
-    options = ["--quorum"] * bool(lab.cluster["disk"]) + ["--no-peers"] * (not lab.cluster["peers"])
+    options = ["--quorum=last-man-standing"] * bool(lab.cluster["disk"]) + ["--no-peers"] * (not lab.cluster["peers"])
     tuned = ["setup", "--volume", LUN, *options, "--seconds", "0", "--local", "--apply"]
     with reloading(stage):
         for node in lab.members():

@@ -80,7 +80,7 @@ def body(lab, report):
         node.run(["ln", "-s", lab.volume.path(node), VOLUME])
     done = diskhb(first, "status")
     report.check((done.returncode, done.stdout + done.stderr) == (8, NOT_SET_UP), f"before the set-up: {done.stdout}{done.stderr}")
-    done = diskhb(first, "setup", "--volume", VOLUME, "--quorum", "--seconds", "0", "--apply")
+    done = diskhb(first, "setup", "--volume", VOLUME, "--quorum=last-man-standing", "--seconds", "0", "--apply")
     report.check(done.returncode == 0, done.stdout + done.stderr)
     expect(report, first, "healthy", 0)
 

@@ -58,7 +58,7 @@ def body(lab, report):
     shells.prepare(lab)
     shell(first, f"diskhb format {lab.volume.device} --cluster {config.CLUSTER}")
     for node in lab.nodes:
-        shell(node, f"diskhb setup --crm --volume {lab.volume.device} --quorum --seconds 0 --link 1 --no-agents --apply")
+        shell(node, f"diskhb setup --crm --volume {lab.volume.device} --quorum=last-man-standing --seconds 0 --link 1 --no-agents --apply")
     wait_link(lab, 1, True, 60)
     wait_until(lambda: all(node.device().votes for node in lab.nodes), 60, "the vote of the device")
     report.check("is not sealed" in str(seal_findings(first)), "the check does not say that the first volume is unsealed")

@@ -37,7 +37,7 @@ def check_key_is_kept_secret(lab, report, key):
 def body(lab, report):
     first, last = lab.nodes
     lab.install()
-    words = ["setup", "--volume", lab.volume.device, "--quorum", "--seconds", "0", "--apply"]
+    words = ["setup", "--volume", lab.volume.device, "--quorum=last-man-standing", "--seconds", "0", "--apply"]
     code, text = said(first, *words)
     report.check(code == 0 and "seal" in text and "unencrypted" not in text, f"the set-up says: {text}")
     wait_protected(lab)
