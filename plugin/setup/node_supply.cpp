@@ -159,8 +159,9 @@ void find_key(plan_facts& input, formatted_volumes volumes) {
         key_source(key.file, authkey.empty() ? key_source(key.file + removed_suffix, "") : authkey);
     // With a shell, one node adds a further ring for all, and could not give the others a key.
     const bool is_alone = !input.wish.shell.empty() && input.config.rings.size() > 1;
-    input.seal.is_used = !volumes.empty() ? volumes.front().second.is_sealed()
-                                          : source == key.file || (!source.empty() && !is_alone);
+    input.seal.is_used =
+        volumes.empty() ? source == key.file || !is_alone : volumes.front().second.is_sealed();
+    input.seal.draws_key = input.seal.is_used && volumes.empty() && source.empty();
     input.seal.authkey = input.seal.is_used && source != key.file ? source : "";
     input.seal.found_keys.clear();
     if (volumes.empty()) {

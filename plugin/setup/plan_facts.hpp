@@ -129,6 +129,7 @@ struct surveyed_seal {
     std::string found_keys;    // the same, if only another node or an earlier set-up has the key
     std::uint32_t key_id = 0;  // for a new volume
     bool has_key = false;
+    bool draws_key = false;  // there is none, and nothing to make one from
 };
 
 struct surveyed_others {

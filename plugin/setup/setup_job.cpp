@@ -208,6 +208,7 @@ class setup_job {
             tell_volumes(own);
             tell_former(own);
             own.key_id = input_.seal.key_id;
+            own.drawn_key = input_.seal.draws_key && !plan_.format.empty() ? random_key() : "";
             std::ranges::transform(input_.host.networks, std::back_inserter(own.networks),
                                    [](const auto& each) { return net::to_string(each); });
             own.networks.resize(std::min(own.networks.size(), networks_max));
@@ -366,6 +367,21 @@ class setup_job {
         return views;
     }
 
+    // Each node has the key before the volume needs it, so an interruption leaves none without.
+    void keep_drawn_key(const messages& all) const {
+        const auto is_drawn = [](const auto& each) { return !each.second.drawn_key.empty(); };
+        if (!input_.seal.draws_key || std::ranges::none_of(all, is_drawn)) {
+            return;
+        }
+        if (const auto other = std::ranges::find_if_not(all, is_drawn); other != all.end()) {
+            throw setup_error(exit_permission,
+                              fmt::format("{} has a key or a volume that this node lacks; map the "
+                                          "same LUN, and copy {} to all nodes or delete it on all",
+                                          names_.at(other->first), input_.config.key.file));
+        }
+        write_key_file(input_.config.key.file, all.begin()->second.drawn_key);
+    }
+
     bool finds_sites() const { return input_.wish.has_sites() && output_.needs_all; }
 
     // Empty volumes cannot be told apart. So one site formats, and all look before the next does.
@@ -383,6 +399,7 @@ class setup_job {
                        refuse_misfit(views);
                        if (!plan_.format.empty()) {
                            compare_rings(seen);
+                           keep_drawn_key(seen);
                        }
                        own.has_acted = !plan_.format.empty() && own_id_ == actor;
                        perform(own.has_acted ? plan_.format : std::vector<setup_action>());

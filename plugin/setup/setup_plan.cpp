@@ -56,7 +56,8 @@ bool may_shell_copy(const plan_round& round) {
 bool needs_all(const plan_round& round) {
     const auto& input = round.input;
     const auto& plan = round.plan;
-    if ((round.must_reload && !may_shell_copy(round)) || !input.volumes.former.empty()) {
+    if ((round.must_reload && !may_shell_copy(round)) || !input.volumes.former.empty() ||
+        (input.seal.draws_key && !plan.format.empty())) {
         return true;
     }
     // The nodes must prove that they see the same volumes, before one of them restarts on these.

@@ -37,11 +37,13 @@ struct team_message {
     std::vector<unsigned> former_rings;  // their links
     bool has_former_name = false;        // a volume has, so all daemons stop before the format
     std::uint32_t paths_digest = 0;      // of the named volumes, if all nodes must name the same
+    std::string drawn_key;           // for new volumes; all take that of the lowest node
 };
 BOOST_DESCRIBE_STRUCT(team_message, (),
                       (request, step, exit_code, error, has_acted, has_pacemaker, volume_uuid,
                        networks, rank, conf, drops_device, key_id, uuids, ring_uuids, log_bytes,
-                       knows_closing, lacks_agents, former_rings, has_former_name, paths_digest))
+                       knows_closing, lacks_agents, former_rings, has_former_name, paths_digest,
+                       drawn_key))
 
 // A node has left in the middle of a step, so nobody knows what it has done.
 class team_broken : public setup_error {

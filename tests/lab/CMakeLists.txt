@@ -332,6 +332,7 @@ add_lab_test(WAITS 300 volume/test_stop_hanging.py)
 # It hashes its volume around each refusal.
 add_lab_test(LOADED 300 volume/volume_tool)
 add_lab_test(WAITS 300 volume/seal/test_daemons.py)
+add_lab_test(WAITS 300 volume/seal/test_drawn_key.py IN tools)
 add_lab_test(PACEMAKER 900 volume/seal/test_move.py IN soak)
 add_lab_test(STREAMS 200 volume/seal/test_secrecy.py sealed control)
 add_lab_test(WAITS 400 volume/seal/test_setup.py)

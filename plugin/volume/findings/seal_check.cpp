@@ -22,7 +22,7 @@ std::vector<finding> unsealed_rings(const control::ring_daemon_status& status) {
 
 finding unsealed(const std::string& volume, const std::string& exposed, finding::severity how_bad) {
     return {how_bad, fmt::format("{} is not sealed: whoever reaches it can {}", volume, exposed),
-            "see /usr/share/doc/diskhb/operating.md", "storage"};
+            "seal it as under \"Keys\" in /usr/share/doc/diskhb/operating.md", "storage"};
 }
 
 }  // namespace diskhb::cli

@@ -59,6 +59,16 @@ format::shared_key key_to_seal_with(const std::string& file, const std::string& 
     return key;
 }
 
+std::string random_key() {
+    std::array<std::uint8_t, format::seal_key_bytes> bytes{};
+    if (getentropy(bytes.data(), bytes.size()) != 0) {
+        throw setup_error(exit_failed,
+                          "the kernel gives no random numbers; make a key with openssl rand -hex "
+                          "32, and copy it to /etc/diskhb/key on all nodes");
+    }
+    return format::seal_key(bytes).line();
+}
+
 void make_key_file(const std::string& file, const std::string& authkey) {
     if (!is_there(file)) {
         write_key_file(file, newest_key(authkey)->line());

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Makes a node's key file from Corosync's authkey. Not thread-safe.
+// Makes a node's key file from Corosync's authkey, or by chance. Not thread-safe.
 #pragma once
 
 #include <string>
@@ -28,6 +28,9 @@ inline std::string raw_key_text(const std::string& file) {
            " is not a list of keys, so its whole content serves as the key; unless that is random, "
            "change the key as in /usr/share/doc/diskhb/operating.md";
 }
+
+// A line of a key file.
+std::string random_key();
 
 // These write `file`, for root and the daemons' group, unless it exists. They throw setup_error.
 void make_key_file(const std::string& file, const std::string& authkey);
