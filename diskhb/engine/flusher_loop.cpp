@@ -18,6 +18,9 @@ turn flusher_loop::step(bool stopping) {
         }
         return {never_ns, stopping};
     }
+    if (!queue_ && !stopping && context_.time->now_ns() < reopen_at_ns_) {
+        return {reopen_at_ns_, false};
+    }
     if (!queue_ && (stopping || !open(*engine))) {
         const bool is_refused = !stopping && state_.get().state == ring_state::refused;
         return {context_.time->now_ns() + ns_of(reopen_pause(is_refused)), stopping};
@@ -33,9 +36,15 @@ turn flusher_loop::step(bool stopping) {
     }
     if (own.lost()) {
         lose(own);
-        return {context_.time->now_ns() + (stopping ? 0 : ns_of(reopen_pause(false))), false};
+        // A reserved or full LUN opens at once, and each close makes udev read it.
+        constexpr unsigned quick_attempts = 8;
+        failed_attempts_ = std::min(failed_attempts_ + 1, quick_attempts);
+        const auto pause = reopen_pause(failed_attempts_ == quick_attempts);
+        reopen_at_ns_ = context_.time->now_ns() + ns_of(pause);
+        return {stopping ? context_.time->now_ns() : reopen_at_ns_, false};
     }
     if (own.has_taken_block()) {
+        failed_attempts_ = 0;
         is_lost_.store(false, std::memory_order_relaxed);
     }
     return {next_ns, false};

@@ -34,6 +34,8 @@ class flusher_loop {
 
     loop_resources context_;
     std::unique_ptr<device::queue> queue_;
+    unsigned failed_attempts_ = 0;  // to write, since the last that succeeded
+    std::uint64_t reopen_at_ns_ = 0;
     std::atomic<bool> is_lost_{false};
     std::atomic<io_backend> backend_{io_backend::automatic};
     shared_volume_state state_;

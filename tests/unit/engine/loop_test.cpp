@@ -15,7 +15,11 @@ constexpr std::uint64_t ms = 1'000'000;
 
 struct noting_waker final : loop_waker {
     void wake() noexcept override {}
-    void use(device::queue* queue) noexcept override { used = queue; }
+    void use(device::queue* queue) noexcept override {
+        used = queue;
+        queues += queue != nullptr ? 1 : 0;
+    }
+    unsigned queues = 0;
     device::queue* used = nullptr;
 };
 
@@ -160,6 +164,24 @@ TEST_F(loop_test, reports_the_device_error) {
     port_->set_rate(test::sim_fault::read_error, 1);
     run(100 * ms);
     EXPECT_EQ(receiver_->state().error, "simulated volume: reading failed: Input/output error");
+}
+
+TEST_F(loop_test, seldom_reopens_a_volume_that_keeps_refusing_writes) {
+    run(1000 * ms);
+    port_->set_rate(test::sim_fault::write_error, 1);
+    run(5000 * ms);
+    const unsigned before = flusher_waker_->queues;
+    run(20'000 * ms);
+    EXPECT_LE(flusher_waker_->queues - before, 10U);
+    port_->set_all_rates(0);
+    run(2500 * ms);
+    EXPECT_FALSE(flusher_->is_lost());
+
+    port_->set_rate(test::sim_fault::write_error, 1);
+    run(600 * ms);
+    port_->set_all_rates(0);
+    run(600 * ms);
+    EXPECT_FALSE(flusher_->is_lost());
 }
 
 }  // namespace
