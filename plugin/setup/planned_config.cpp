@@ -22,10 +22,13 @@ const char* volume_key_of(const health::ring_layout& ring) {
 
 std::string toml_list(const auto& items) { return fmt::format("[{}]", fmt::join(items, ", ")); }
 
-std::string ring_head(const health::ring_layout& ring) {
-    return fmt::format("[[ring]]\ninterface = {}\nlink = {}\n{} = {}\n",
+// A machine in a cloud has one limit for all its disks, of little over 3,000 IOPS if it is small.
+std::string ring_head(const plan_facts& input, const health::ring_layout& ring) {
+    const auto place = input.volumes.placements.find(ring.volume);
+    const bool is_in_cloud = place != input.volumes.placements.end() && place->second.is_in_cloud;
+    return fmt::format("[[ring]]\ninterface = {}\nlink = {}\n{} = {}\n{}",
                        toml_string(ring.interface), ring.link, volume_key_of(ring),
-                       toml_string(ring.volume));
+                       toml_string(ring.volume), is_in_cloud ? "max_iops = 500\n" : "");
 }
 
 std::string peer_keys(const plan_facts& input) {
@@ -53,10 +56,10 @@ std::string site_keys(const plan_facts& input, const health::ring_layout& ring) 
 std::string first_config(const plan_facts& input, const ring_list& rings) {
     const auto& first = rings.front();
     auto text = fmt::format("# See diskhb.toml(5). Keep this file the same on all nodes{}.\n{}{}{}",
-                            first.sites ? " of a site" : "", ring_head(first), peer_keys(input),
+                            first.sites ? " of a site" : "", ring_head(input, first), peer_keys(input),
                             site_keys(input, first));
     for (const auto& ring : std::span(rings).subspan(1)) {
-        text += "\n" + ring_head(ring);
+        text += "\n" + ring_head(input, ring);
     }
     text += input.seal.is_used ? "\n[seal]\nrequired = true\n" : "";
     text += paths_section;
@@ -120,7 +123,7 @@ std::string with_rings(const plan_facts& input, std::string text, const health::
     for (const auto& ring : target.rings) {
         if (written.ring(ring.link) == nullptr) {
             refuse_quorum_change(input.config, {});
-            text += "\n" + ring_head(ring);
+            text += "\n" + ring_head(input, ring);
         }
     }
     return text;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What a volume shares its LUN with: a volume group, or a fence device. Plain values.
+// What a volume shares its LUN with: a volume group, a fence device, or other paths. Plain values.
 #pragma once
 
 #include <optional>
@@ -24,6 +24,10 @@ struct logical_volume {
 struct placement {
     std::optional<logical_volume> logical;  // also if the volume is a part of one
     std::string fence_agent;                // the one that reserves the LUN; usually empty
+    bool has_exclusive_lock = false;        // as an image of Ceph
+    bool is_in_cloud = false;
+    std::string multipath_map;  // if the volume is one of its paths
+    bool has_twin = false;      // another disk is the same LUN, and no map joins them
 };
 
 }  // namespace diskhb::volume

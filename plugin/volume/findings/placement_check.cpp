@@ -45,6 +45,12 @@ finding reservation_warning(const std::string& path, const std::string& agent,
 }  // namespace
 
 std::optional<finding> obstacle_in(const placement& place) {
+    if (place.has_exclusive_lock) {
+        return unsafe(
+            "is an RBD image with the exclusive lock, and a node that breaks the lock gets its "
+            "holder blocklisted with all its images",
+            "create one with rbd create --image-feature layering");
+    }
     if (!place.logical) {
         return std::nullopt;
     }
@@ -100,6 +106,13 @@ std::vector<finding> placement_warnings(const std::string& path, const placement
                          "and let lvm.conf activate it at boot",
                          place.logical->group),
              "storage"});
+    }
+    if (place.has_twin || !place.multipath_map.empty()) {
+        found.push_back({finding::severity::note,
+                         path + ": is one of several paths to its LUN, and fails with that path",
+                         place.has_twin ? "let multipathd make a map of them, and name that"
+                                        : "name " + place.multipath_map + " instead",
+                         "storage"});
     }
     if (!place.fence_agent.empty()) {
         found.push_back(reservation_warning(path, place.fence_agent, is_quorum_volume));

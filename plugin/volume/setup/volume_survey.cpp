@@ -185,7 +185,7 @@ std::optional<format::geometry> try_format(plan_facts& input, const std::string&
     return *geometry;
 }
 
-// `diskhb format` would refuse one of several volumes only after it has written to the others.
+// The plan must refuse what `diskhb format` will, and that before any volume is written.
 void rule_out_unformattable(plan_facts& input, const formatted_volumes& formatted) {
     const auto& wish = input.wish;
     std::map<std::string, format::geometry> geometries;
@@ -327,10 +327,8 @@ void survey_volumes(plan_facts& input) {
     find_key(input, formatted);
     volumes.lacks_slots = false;
     look_at_slots(input);
-    if (named.size() > 1) {
-        rule_out_unformattable(input, formatted);
-        rule_out_swapped(input);
-    }
+    rule_out_unformattable(input, formatted);
+    rule_out_swapped(input);
 }
 
 void measure_for_plan(plan_facts& input) {

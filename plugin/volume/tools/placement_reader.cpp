@@ -61,6 +61,59 @@ std::string agent_that_reserves(const layers& ours, const placement_sources& sou
     return {};
 }
 
+bool has_exclusive_lock(const std::filesystem::path& disk, const std::filesystem::path& sys_root) {
+    constexpr unsigned long lock_feature = 1 << 2;
+    const auto name = disk.filename().string();
+    if (!name.starts_with("rbd")) {
+        return false;
+    }
+    const auto features = first_line(sys_root / "bus/rbd/devices" / name.substr(3) / "features");
+    return (std::strtoul(features.c_str(), nullptr, 16) & lock_feature) != 0;
+}
+
+// Azure's disks look like those of any Hyper-V, but its machines have this asset tag.
+bool is_cloud_disk(const std::filesystem::path& disk, const std::filesystem::path& sys_root) {
+    const auto model = first_line(disk / "device/model");
+    if (model.starts_with("Virtual Disk")) {
+        return first_line(sys_root / "class/dmi/id/chassis_asset_tag") ==
+               "7783-7084-3265-9085-8269-3286-77";
+    }
+    return std::ranges::any_of(
+        std::array{"Amazon Elastic Block Store", "MSFT NVMe", "PersistentDisk", "nvme_card-pd"},
+        [&](const char* each) { return model.starts_with(each); });
+}
+
+// `device`: in sysfs, a whole disk or its partition.
+void find_other_paths(const std::filesystem::path& device, const std::filesystem::path& disk,
+                      placement& found) {
+    const auto wwid = first_line(disk / "device/wwid");
+    const auto partition = first_line(device / "partition");
+    std::error_code error;
+    for (const auto& each : std::filesystem::directory_iterator(device.parent_path(), error)) {
+        const auto uuid = first_line(each.path() / "dm/uuid");
+        if (uuid.starts_with("mpath-") &&
+            std::filesystem::exists(each.path() / "slaves" / disk.filename(), error)) {
+            found.multipath_map = "/dev/disk/by-id/dm-uuid-" +
+                                  (partition.empty() ? "" : "part" + partition + "-") + uuid;
+        }
+        found.has_twin |= !wwid.empty() && first_line(each.path() / "device/wwid") == wwid &&
+                          std::filesystem::canonical(each.path(), error) != disk;
+    }
+    found.has_twin &= found.multipath_map.empty();
+}
+
+void look_at_disks(const std::string& number, const std::filesystem::path& sys_root,
+                   placement& found) {
+    const auto all = cli::block_layers(number, sys_root);
+    for (const auto& each : all) {
+        found.has_exclusive_lock |= has_exclusive_lock(each.disk, sys_root);
+        found.is_in_cloud |= is_cloud_disk(each.disk, sys_root);
+    }
+    if (all.size() == 1) {
+        find_other_paths(sys_root / "dev/block" / number, all.front().disk, found);
+    }
+}
+
 // In the order that logical_volume_in() expects.
 constexpr const char* lvs_fields =
     "lv_uuid,vg_name,lv_name,lv_layout,lv_role,vg_lock_type,vg_systemid,vg_tags,lv_count,"
@@ -113,6 +166,7 @@ placement placement_of(const std::string& path, const placement_sources& sources
     const auto ours = layers_of(path, sources);
     placement found;
     found.fence_agent = agent_that_reserves(ours, sources);
+    look_at_disks(sources.number_of(path), sources.sys_root, found);
     if (!ours.logical_uuid.empty()) {
         found.logical = logical_volume_in(sources.list(), ours.logical_uuid);
     }

@@ -89,10 +89,46 @@ class volume_place : public testing::Test {
 };
 
 TEST_F(volume_place, asks_lvm_about_nothing_but_a_logical_volume) {
-    for (const char* path : {"/dev/sda", "/dev/sda2", "/dev/map", "/dev/part1", "/missing"}) {
+    for (const char* path : {"/dev/sdc", "/dev/map", "/dev/part1", "/missing"}) {
         EXPECT_THAT(placement_warnings(path, place(path), true), IsEmpty());
     }
     EXPECT_EQ(listings, 0U);
+}
+
+TEST_F(volume_place, finds_the_map_of_a_path) {
+    EXPECT_EQ(place("/dev/sdb").multipath_map, "/dev/disk/by-id/dm-uuid-mpath-31");
+    EXPECT_EQ(place("/dev/sda2").multipath_map, "/dev/disk/by-id/dm-uuid-part2-mpath-31");
+    EXPECT_FALSE(place("/dev/sdb").has_twin);
+    EXPECT_EQ(listings, 0U);
+    add("sdd", "device/wwid", "naa.2");
+    const auto found = placement_warnings("/dev/sdc", place("/dev/sdc"), false);
+    ASSERT_EQ(found.size(), 1U);
+    EXPECT_THAT(found[0].line(), HasSubstr("let multipathd make a map"));
+}
+
+TEST_F(volume_place, refuses_an_image_of_ceph_with_the_exclusive_lock) {
+    add("rbd3", "size", "1");
+    add("rbd3/rbd3p1", "partition", "1");
+    put("bus/rbd/devices/3/features", "0x000000000000003d");
+    EXPECT_THAT(obstacle_in(place("/dev/rbd3p1")).value_or(finding()).line(),
+                HasSubstr("exclusive lock"));
+    put("bus/rbd/devices/3/features", "0x0000000000000001");
+    EXPECT_FALSE(obstacle_in(place("/dev/rbd3p1")));
+}
+
+TEST_F(volume_place, limits_the_iops_of_a_cloud_disk) {
+    const auto is_limited = [this](const std::string& path) {
+        auto input = cli::plain_cluster(2);
+        input.volumes.placements["/dev/q"] = place(path);
+        return cli::plan_for(input).new_config.find("max_iops = 500") != std::string::npos;
+    };
+    add("nvme1n1", "device/model", "Amazon Elastic Block Store   ");
+    add("sde", "device/model", "Virtual Disk    ");
+    EXPECT_TRUE(is_limited("/dev/nvme1n1"));
+    EXPECT_FALSE(is_limited("/dev/sde"));
+    put("class/dmi/id/chassis_asset_tag", "7783-7084-3265-9085-8269-3286-77");
+    EXPECT_TRUE(is_limited("/dev/sde"));
+    EXPECT_FALSE(is_limited("/dev/sdc"));
 }
 
 TEST_F(volume_place, accepts_a_plain_logical_volume_in_a_group_of_its_own) {
