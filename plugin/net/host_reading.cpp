@@ -4,6 +4,7 @@
 #include <cerrno>
 
 #include "base/content_of.hpp"
+#include "plugin/net/address_manager.hpp"
 #include "plugin/net/network_use.hpp"
 #include "plugin/net/storage_use.hpp"
 #include "plugin/net/widest_routes.hpp"
@@ -162,6 +163,12 @@ std::optional<host_network> read_host_network(netlink& kernel,
         if (each.kind.empty() &&
             content_of("/sys/class/net/" + each.name + "/device/sriov_numvfs") >= "1") {
             host.with_virtual_functions.insert(each.index);
+        }
+        const auto is_in_use = [&](const interface_address& own) {
+            return own.interface_index == each.index && own.address.is_routable_unicast();
+        };
+        if (std::ranges::any_of(host.addresses, is_in_use) && address_remover_of(each)) {
+            host.losing_addresses.insert(each.index);
         }
     }
     host.gateways = routes.all();

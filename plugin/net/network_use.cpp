@@ -97,6 +97,7 @@ class network_finder {
         add_gateways(network);
         add_hosts(network);
         network.has_storage = host_.to_storage.contains(link.index);
+        network.loses_addresses = host_.losing_addresses.contains(link.index);
         network.has_guests = has_guest(link);
         // The guests of a bridge within the host get their clients by another network.
         const bool is_within = link.kind == "bridge" && !leads_outside(link) &&

@@ -17,6 +17,7 @@ struct host_network : host_ports {
     std::set<int> with_more_routes{};  // interfaces of which `gateways` has only the widest routes
     std::set<int> to_storage{};        // interfaces
     std::set<int> with_virtual_functions{};
+    std::set<int> losing_addresses{};  // their manager removes them with the carrier
 
     // Whether it belongs to this host or to one of its guests, as seen from the interface.
     bool is_local(int index, const mac_address& mac) const;
@@ -48,6 +49,7 @@ struct attached_network {
     bool has_guests = false;
     std::set<ip_address> tentative{};  // among `addresses`
     bool has_storage = false;          // the host uses storage by it, such as NFS or Ceph
+    bool loses_addresses = false;      // with its carrier
 };
 
 // This node's address on each link of Corosync that is no ring.

@@ -24,6 +24,7 @@ constexpr std::size_t split_bytes = 6;
 constexpr unsigned storage_flag = 8;
 constexpr unsigned address_flag = 16;
 constexpr unsigned ipv6_address_flag = 32;
+constexpr unsigned loses_addresses_flag = 64;
 
 std::size_t size_of(const network_report& report) {
     std::size_t bytes = report_bytes + (report.split ? split_bytes : 0);
@@ -125,7 +126,8 @@ std::size_t store_split(const network_report& report, const split_report& split,
         store(room, at++,
               static_cast<std::uint8_t>(
                   static_cast<unsigned>(network.stands) | (network.has_storage ? storage_flag : 0) |
-                  (own ? address_flag : 0) | (is_ipv6 ? ipv6_address_flag : 0)));
+                  (own ? address_flag : 0) | (is_ipv6 ? ipv6_address_flag : 0) |
+                  (network.loses_addresses ? loses_addresses_flag : 0)));
         if (own) {
             store_bytes(room, at, std::as_bytes(std::span(own->bytes).first(own->size_bytes())));
             at += own->size_bytes();
@@ -155,6 +157,7 @@ void take_split(std::span<const std::byte> bytes, network_report& report) {
         }
         network.stands = standing_in(flags & 7U);
         network.has_storage = (flags & storage_flag) != 0;
+        network.loses_addresses = (flags & loses_addresses_flag) != 0;
         if (size > 1) {
             network.own_address = net::address_at(bytes, 1, blank.family);
         }

@@ -71,6 +71,7 @@ struct network_view {
     standing stands = standing::unknown;
     bool has_storage = false;
     std::optional<net::ip_address> own_address{};  // at which the others can ping the teller
+    bool loses_addresses = false;                  // with its carrier
     bool operator==(const network_view&) const = default;
 };
 

@@ -27,7 +27,9 @@ const char* why(foreseen_fault fault, foreseen_outcome outcome) {
         case foreseen_outcome::keeps_link:
             return "Corosync has another way";
         case foreseen_outcome::unserved:
-            return "clients may lose that node";
+            return fault == foreseen_fault::switches
+                       ? "a network manager removes addresses; see diskhb check -v on each node"
+                       : "clients may lose that node";
         case foreseen_outcome::no_proof:
             break;
     }

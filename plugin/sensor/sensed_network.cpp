@@ -61,6 +61,7 @@ void sensed_network::take(net::attached_network fresh, bool is_calm, bool keeps_
     is_faulty_ = !is_calm || !fresh.has_carrier || !seen_.has_carrier || keeps_link ||
                  is_lost(facts_.view.state) || !has_address(fresh);
     fresh.has_storage |= is_faulty_ && facts_.has_storage;  // its connections may have ended
+    fresh.loses_addresses |= !fresh.has_carrier && facts_.loses_addresses;  // they may be gone
     if (fresh.has_storage && fresh.cluster_link && fresh.clients == net::client_sign::none) {
         fresh.clients = net::client_sign::possible;
         fresh.reason = fresh.link.name + " leads to storage";
@@ -342,6 +343,7 @@ void sensed_network::write_view() {
     const bool by_gateway = !gateways_.is_empty() && !is_lost(gateways_.state());
     view.answered_percent = (by_gateway ? gateways_ : hosts_).answered_percent();
     view.has_storage = facts_.has_storage;
+    view.loses_addresses = facts_.loses_addresses;
     // A virtual IP comes after the node's own address.
     const auto own = std::ranges::min_element(facts_.addresses, {}, [&](const auto& each) {
         return std::tuple(!each.is_routable_unicast(), !facts_.fixed.contains(each), each.family);

@@ -12,6 +12,7 @@
 #include "plugin/net/network_use.hpp"
 #include "plugin/quorum/findings/quorum_check.hpp"
 #include "plugin/setup/conf_edit.hpp"
+#include "plugin/status/facts/manager_survey.hpp"
 #include "plugin/status/facts/node_survey.hpp"
 #include "plugin/status/findings/layout_gaps.hpp"
 #include "plugin/traffic/relay/findings/relay_check.hpp"
@@ -89,6 +90,7 @@ struct surveyed_host {
     qdevice_unit qdevice = qdevice_unit::none;
     bool has_relay_drop_in = false;
     std::vector<relay_interface> relay;  // empty unless the relay is wanted
+    manager_facts managers;
     std::vector<sbd_device_facts> sbd_devices;
     daemon::firewall firewall;
     bool is_in_maintenance = false;

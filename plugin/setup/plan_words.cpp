@@ -11,6 +11,7 @@
 #include "plugin/pacemaker/setup/service_plan.hpp"
 #include "plugin/quorum/facts/quorum_survey.hpp"
 #include "plugin/quorum/setup/setup_quorum.hpp"
+#include "plugin/setup/manager_plan.hpp"
 #include "plugin/setup/planned_conf.hpp"
 #include "plugin/status/findings/warnings.hpp"
 #include "plugin/status/findings/watchdog_check.hpp"
@@ -183,6 +184,7 @@ void describe_round(plan_round& round) {
         const auto daemon = planned_daemon(round);
         describe_firewall(round, daemon);
         add_ring_notes(round);
+        describe_managers(round.input.host.managers, round.plan);
         heed_watchdog(round);
         describe_services(round.input, daemon.paths.rules, round.plan);
     }

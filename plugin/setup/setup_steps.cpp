@@ -17,6 +17,7 @@
 #include "plugin/pacemaker/setup/service_plan.hpp"
 #include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/setup/conf_steps.hpp"
+#include "plugin/setup/manager_plan.hpp"
 #include "plugin/setup/wanted_layout.hpp"
 #include "plugin/traffic/relay/setup/relay_plan.hpp"
 
@@ -56,6 +57,7 @@ std::vector<setup_action> clean_node(const plan_facts& input) {
         actions.insert(actions.begin(), setup_action{{hook, "end-attributes"}});
     }
     std::ranges::move(relay_drop_in_actions(input, false), std::back_inserter(actions));
+    append(actions, remove_drop_ins(input.host.managers));
     std::ranges::move(network_cleanup(input, input.host.interfaces), std::back_inserter(actions));
     actions.push_back({{"rm", "-f", daemon::maintenance_path, input.conf.path + with_suffix,
                         input.conf.path + before_suffix}});
@@ -259,7 +261,12 @@ class step_maker {
             step.actions.push_back(write_file(key_file, input_.seal.found_keys));
             step.actions.back().is_key = true;
         }
-        step.what = step.actions.empty() ? "let the daemons read their files" : step.what;
+        const auto keeping =
+            round_.target.rings.empty() ? action_list() : keep_addresses(input_.host.managers);
+        step.what = !step.actions.empty() ? step.what
+                    : keeping.empty()     ? "let the daemons read their files"
+                                          : "make the network manager keep addresses";
+        append(step.actions, keeping);
         for (const word_list& command : input_.host.repairs) {
             step.actions.push_back({command});
         }

@@ -86,6 +86,7 @@ void survey_network(plan_facts& input) {
         }
     }
     input.host.firewall = daemon::read_firewall();
+    input.host.managers = survey_managers(input.config);
 }
 
 void survey_services(plan_facts& input) {

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 target_sources(diskhb_status PRIVATE facts/cluster_survey.cpp facts/daemon_status.cpp facts/dlm.cpp
-    facts/network_users.cpp facts/node_survey.cpp facts/protection_survey.cpp facts/start_survey.cpp
+    facts/manager_survey.cpp facts/network_users.cpp facts/node_survey.cpp facts/protection_survey.cpp facts/start_survey.cpp
     findings/cluster_check.cpp findings/cluster_picture.cpp findings/dlm_check.cpp findings/faults.cpp
     findings/findings.cpp findings/group_message.cpp findings/host_protection.cpp findings/layout.cpp
     findings/layout_gaps.cpp findings/maintenance_check.cpp findings/network_needs.cpp findings/protection.cpp

@@ -36,7 +36,7 @@ set(single_threaded
     log/peer_reader_copy_test.cpp log/peer_reader_limits_test.cpp log/peer_reader_test.cpp
     log/send_log_test.cpp
     net/ip_prefix_test.cpp net/packet_test.cpp net/ports_test.cpp
-    net/host_tables_test.cpp sensor/reading_plan_test.cpp
+    net/address_manager_test.cpp net/host_tables_test.cpp sensor/reading_plan_test.cpp
     pacemaker/action_episodes_test.cpp pacemaker/agents_test.cpp pacemaker/attribute_policy_test.cpp
     pacemaker/history_test.cpp pacemaker/leftovers_test.cpp pacemaker/nodes_test.cpp
     quorum/quorum_status_test.cpp

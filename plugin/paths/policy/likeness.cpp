@@ -16,6 +16,7 @@ struct shared_network {
     bool has_storage = false;
     bool is_of_cluster = false;
     std::multimap<std::uint32_t, standing> nodes;
+    std::optional<std::uint32_t> losing_addresses;
 };
 
 std::vector<shared_network> networks_in(const view_map& views) {
@@ -35,6 +36,10 @@ std::vector<shared_network> networks_in(const view_map& views) {
             all[index].clients = std::max(all[index].clients, each.clients);
             all[index].has_storage |= each.has_storage;
             all[index].nodes.emplace(node_id, each.stands);
+            if (each.loses_addresses &&
+                (each.stands == standing::no_carrier || each.stands == standing::relayed)) {
+                all[index].losing_addresses = node_id;
+            }
         }
     }
     return all;
@@ -108,6 +113,15 @@ standing own_standing(const rules::own_network& own, std::size_t index, const vi
     }
     const bool hears = lowest == apart.end() || found.heard.contains(*lowest);
     return hears && found.is_fit ? standing::hears : standing::unknown;
+}
+
+std::optional<std::uint32_t> node_losing_addresses(const view_map& views, proxmox_state proxmox) {
+    for (const shared_network& each : networks_that_count(views, proxmox)) {
+        if (each.losing_addresses) {
+            return each.losing_addresses;
+        }
+    }
+    return std::nullopt;
 }
 
 std::optional<unlike_node> odd_node(const view_map& views, proxmox_state proxmox) {

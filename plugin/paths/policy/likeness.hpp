@@ -18,6 +18,9 @@ struct unlike_node {
     std::uint32_t node_id = 0;
     bool has_lost_network = false;  // otherwise too little is known
 };
+// A node whose network manager takes addresses from services. With the ring, Pacemaker would stop
+// them and fail to start them elsewhere, where it only waits without the ring.
+std::optional<std::uint32_t> node_losing_addresses(const view_map& views, proxmox_state proxmox);
 // Unset if they are alike.
 std::optional<unlike_node> odd_node(const view_map& views, proxmox_state proxmox);
 

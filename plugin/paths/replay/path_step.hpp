@@ -20,7 +20,7 @@ BOOST_DESCRIBE_ENUM(ring_gate, open, arriving, suspended, closed)
 DISKHB_RECORDED_STRUCT(told_witness, address, proof, is_gateway)
 DISKHB_RECORDED_STRUCT(network_key, id, name, has_default_route)
 DISKHB_RECORDED_STRUCT(network_view, key, clients, state, answered_percent, witnesses, stands,
-                       has_storage, own_address)
+                       has_storage, own_address, loses_addresses)
 DISKHB_RECORDED_STRUCT(split_report, gate, has_uncarried_subnet, call_sign, of_rest)
 DISKHB_RECORDED_STRUCT(network_contact, is_lit, is_fit, is_silent, is_relayed, heard, lossy)
 DISKHB_RECORDED_STRUCT(network_report, networks, qnetd, split)

@@ -28,6 +28,7 @@
 #include "plugin/pacemaker/findings/service_check.hpp"
 #include "plugin/pacemaker/findings/stonith_check.hpp"
 #include "plugin/quorum/keys/quorum_config.hpp"
+#include "plugin/status/facts/manager_survey.hpp"
 #include "plugin/status/facts/cluster_survey.hpp"
 #include "plugin/status/facts/daemon_status.hpp"
 #include "plugin/status/facts/dlm.hpp"
@@ -348,6 +349,10 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     look_at_services(config, input);
     if (!is_watch) {
         check_relay(config, input.links.value_or(corosync::link_report()), input.of_host);
+    }
+    if (!is_watch && !config.rings.empty()) {
+        std::ranges::move(manager_findings(survey_managers(config)),
+                          std::back_inserter(input.of_host));
     }
     look_at_firewall(config, firewall, input);
     auto dlm = find_dlm_facts(input.conf, firewall);

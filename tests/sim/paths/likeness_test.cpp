@@ -56,6 +56,27 @@ TEST(likeness, is_to_be_served_or_to_share_one_loss) {
     }
 }
 
+TEST(likeness, a_lost_carrier_proves_nothing_if_the_addresses_go_with_it) {
+    ringd::path_rules settings;
+    settings.node_id = 1;
+    settings.votes = {{1, 1}, {2, 1}, {3, 1}};
+    const auto is_proven_with = [&](standing stands, bool loses_addresses) {
+        const path_view other = view_with({stands});
+        path_view last = other;
+        last.report->networks[0].loses_addresses = loses_addresses;
+        last = as_read(last);
+        ringd::vote_count votes;
+        votes.needed = 2;
+        return is_proven(ringd::map_of(settings, {{1, &other}, {2, &other}, {3, &last}}, votes, {},
+                                       ringd::proxmox_state::none)
+                             .verdict);
+    };
+    for (const standing each : {no_carrier, relayed, silent, hears}) {
+        EXPECT_TRUE(is_proven_with(each, false));
+        EXPECT_EQ(is_proven_with(each, true), each == silent || each == hears);
+    }
+}
+
 TEST(likeness, needs_each_network_on_each_node) {
     EXPECT_FALSE(are_alike({view_with({hears, hears}), view_with({hears})}));
     EXPECT_FALSE(are_alike({view_with({hears}), path_view()}));

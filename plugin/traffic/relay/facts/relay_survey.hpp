@@ -19,9 +19,4 @@ std::vector<relay_interface> survey_relay(const host_config& config,
 void check_relay(const host_config& config, const corosync::link_report& links,
                  std::vector<finding>& found);
 
-// By the output of NetworkManager --print-config.
-bool ignores_carrier(const std::string& configuration, const std::string& interface);
-// By a .network file of systemd-networkd, followed by its drop-ins.
-bool ignores_carrier_loss(const std::string& settings);
-
 }  // namespace diskhb::cli

@@ -6,18 +6,6 @@
 
 namespace diskhb::cli {
 
-// Clients would fare as without the relay.
-std::vector<finding> relay_warnings(const std::vector<relay_interface>& interfaces) {
-    std::vector<finding> found;
-    for (const auto& each : interfaces) {
-        if (!each.withdrawn_by.empty()) {
-            found.push_back(
-                {finding::severity::advice, each.withdrawal(), each.setting, "network"});
-        }
-    }
-    return found;
-}
-
 // Only diskhbd learns which subnets the other nodes have.
 std::string relay_coverage(const std::vector<relay_interface>& interfaces) {
     std::vector<std::string> covered;

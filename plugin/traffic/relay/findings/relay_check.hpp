@@ -15,18 +15,8 @@ namespace diskhb::cli {
 struct relay_interface {
     std::string name;
     std::string why_not_covered{};
-    // The network manager that would remove its addresses with the carrier, and how to stop that.
-    std::string withdrawn_by{};
-    std::string setting{};
-
-    std::string withdrawal() const {
-        return withdrawn_by + " removes the addresses of " + name +
-               " when its cable is pulled, so the relay cannot keep its services";
-    }
 };
 
-// A network manager that defeats the relay.
-std::vector<finding> relay_warnings(const std::vector<relay_interface>& interfaces);
 // Such as "covers eth0, if another node is in the same subnet; not eth1, since ...".
 std::string relay_coverage(const std::vector<relay_interface>& interfaces);
 

@@ -36,8 +36,6 @@ void describe_relay(const plan_facts& input, setup_plan& plan) {
     } else if (input.wish.relay) {
         plan.notes.push_back("the relay " + relay_coverage(input.host.relay));
     }
-    std::ranges::transform(relay_warnings(input.host.relay), std::back_inserter(plan.notes),
-                           &finding::line);
 }
 
 std::vector<setup_action> relay_drop_in_actions(const plan_facts& input, bool is_wanted) {

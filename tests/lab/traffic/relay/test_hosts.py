@@ -44,11 +44,7 @@ while (frame := port.recv(100))[21] != 2 or frame[28:32] != wanted:
 print("answered")
 """
 SECOND = ("10.78.0.100", "10.78.0.200")  # a virtual IP, and a client
-SETTINGS = {
-    "nm": ("ignore-carrier=*", "echo 'ignore-carrier=*' >>/etc/NetworkManager/NetworkManager.conf; nmcli general reload"),
-    "networkd": ("IgnoreCarrierLoss=yes", "cd /etc/systemd/network; mkdir 10-eth0.network.d; "
-                                          "printf '[Network]\\nIgnoreCarrierLoss=yes\\n' >10-eth0.network.d/relay.conf"),
-}
+VIRTUAL = "10.77.0.111"
 BOUND_SERVER = ("import socket, time; s = socket.socket(); s.setsockopt(socket.SOL_SOCKET, socket.SO_BINDTODEVICE, b'eth0'); "
                 "s.listen(); time.sleep(60)")
 LEFT_OUT = (
@@ -231,24 +227,29 @@ def left_out(lab, report):
 
 
 def manager(lab, report):
-    def advising():
-        return [command for command in ("check", "setup") if setting in " ".join(diskhb(first, command).stdout.split())]
+    def is_advised():
+        return "removes the addresses of eth0" in " ".join(diskhb(first, "check").stdout.split())
 
     first = lab.first
     host = HOSTS[sys.argv[2]](first, [Nic("eth0", "clients", "", (f"{OWN}/24", f"{FLOATING[0]}/24"), (("0.0.0.0/0", ROUTER[0]),))])
-    setting, script = SETTINGS[sys.argv[2]]
     first.run(["ip", "address", "flush", "eth0", "scope", "global"])
     host.install()
     host.boot()
-    wait_until(lambda: len(advising()) == 2, 60, f"check and plan to advise {setting}", 2)
-    first.run(["sh", "-ec", script])
+    wait_until(is_advised, 60, "the advice of the check", 2)
+    settle(lab)
+    said = " ".join(diskhb(first, "setup").stdout.replace("#", "").split())
+    report.check("will keep the addresses of eth0" in said, f"the plan: {said}")
+    first.run(["ip", "address", "add", f"{VIRTUAL}/24", "dev", "eth0"])
+    lab.change()
+    time.sleep(2)
+    report.check_law(answers(lab.campus.far, VIRTUAL), "the set-up has cost the virtual IP")
     if sys.argv[2] == "networkd":
         host.give_addresses(())  # without D-Bus, it cannot be reloaded
-    report.check(not advising(), f"{setting} is still advised")
+    report.check(not is_advised(), "the check still advises")
     settle(lab)
     lab.cut("n1")
     time.sleep(10)
-    report.check(answers(lab.campus.far, OWN) and ports_of(first)["eth0"]["proven"], f"{setting} does not keep the address")
+    report.check(answers(lab.campus.far, OWN) and ports_of(first)["eth0"]["proven"], "the drop-in does not keep the address")
 
 
 def body(lab, report):

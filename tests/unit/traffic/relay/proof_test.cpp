@@ -145,19 +145,6 @@ TEST(relay_scope, leaves_out_the_way_to_the_volume) {
     EXPECT_THAT(daemon::why_not_covered(network, {}, {"eth2"}), HasSubstr("volume"));
 }
 
-TEST(relay_survey, knows_when_a_network_manager_keeps_addresses) {
-    EXPECT_FALSE(cli::ignores_carrier("[main]\n# ignore-carrier=*\n", "eth0"));
-    EXPECT_TRUE(cli::ignores_carrier("[main]\nignore-carrier=*\n", "eth0"));
-    EXPECT_FALSE(
-        cli::ignores_carrier("[main]\nignore-carrier=*,except:interface-name:eth0\n", "eth0"));
-    EXPECT_TRUE(cli::ignores_carrier(
-        "[device-a]\nmatch-device=interface-name:eth*\nignore-carrier=yes\n", "eth0"));
-    EXPECT_FALSE(cli::ignores_carrier_loss("[Network]\nIgnoreCarrierLoss=3s\n"));
-    EXPECT_TRUE(cli::ignores_carrier_loss("[Network]\nConfigureWithoutCarrier = true\n"));
-    EXPECT_FALSE(cli::ignores_carrier_loss(
-        "[Network]\nIgnoreCarrierLoss=yes\n[Network]\nIgnoreCarrierLoss=no\n"));
-}
-
 TEST(forwarded_packets, are_summed_for_both_versions_of_ip) {
     EXPECT_EQ(forwarded_packets("Ip: Forwarding DefaultTTL ForwDatagrams InDiscards\nIp: 1 64 7 9\n"
                                 "Icmp: InMsgs\nIcmp: 3\n",

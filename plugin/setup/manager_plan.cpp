@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#include "plugin/setup/manager_plan.hpp"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+
+namespace diskhb::cli {
+namespace {
+
+constexpr const char* drop_in_head = "# Written by diskhb setup, and deleted by its removal.\n";
+
+// A manager that does not run reads its files when it starts.
+setup_action reload_of(net::manager_kind kind) {
+    return {kind == net::manager_kind::networkd ? word_list{"networkctl", "reload"}
+                                                : word_list{"nmcli", "general", "reload", "conf"},
+            true};
+}
+
+}  // namespace
+
+void describe_managers(const manager_facts& facts, setup_plan& plan) {
+    const auto found = manager_findings(facts);
+    for (std::size_t index = 0; index < found.size(); ++index) {
+        if (const fleeting_interface& each = facts.fleeting[index]; each.obstacle.empty()) {
+            plan.price.push_back(
+                fmt::format("{} will keep the addresses of {} without a carrier, by {}.",
+                            each.manager(), each.name, each.drop_in()));
+        } else {
+            plan.notes.push_back(found[index].line());
+        }
+    }
+}
+
+std::vector<setup_action> keep_addresses(const manager_facts& facts) {
+    std::map<std::string, std::string> files;
+    std::set<net::manager_kind> kinds;
+    for (const fleeting_interface& each : facts.fleeting) {
+        if (!each.obstacle.empty()) {
+            continue;
+        }
+        kinds.insert(each.remover.kind);
+        const auto path = each.drop_in();
+        if (each.remover.kind == net::manager_kind::networkd) {
+            // Without the second key, the reload would remove each virtual IP.
+            files[path] = std::string(drop_in_head) +
+                          "[Network]\nIgnoreCarrierLoss=yes\nKeepConfiguration=static\n";
+            continue;
+        }
+        auto& text = files.try_emplace(path, facts.of_network_manager).first->second;
+        const auto section =
+            fmt::format("[device-diskhb-{0}]\nmatch-device=interface-name:{0}\n"
+                        "ignore-carrier=yes\n",
+                        each.name);
+        text += text.empty() ? drop_in_head : "";
+        text += text.find(section) == std::string::npos ? section : "";
+    }
+    std::vector<setup_action> actions;
+    actions.reserve(files.size() + kinds.size());
+    for (const auto& [path, text] : files) {
+        actions.push_back({.command = {}, .file = path, .content = text});
+    }
+    std::ranges::transform(kinds, std::back_inserter(actions), reload_of);
+    return actions;
+}
+
+// Once its drop-in is gone, the next reload of systemd-networkd removes each virtual IP. So that
+// file goes to /run, where it lasts until the next boot.
+std::vector<setup_action> remove_drop_ins(const manager_facts& facts) {
+    std::vector<setup_action> actions;
+    for (const std::filesystem::path path : facts.drop_ins) {
+        if (path == fleeting_interface().drop_in()) {
+            actions.push_back({{"rm", "-f", path}});
+            actions.push_back(reload_of(net::manager_kind::network_manager));
+            continue;
+        }
+        const auto folder = "/run" / path.parent_path().lexically_relative("/etc");
+        actions.push_back({{"install", "-D", "--mode=644", path, folder / path.filename()}});
+        actions.push_back({{"rm", "-f", path}});
+        actions.push_back({{"rmdir", path.parent_path()}, true});
+        if (facts.may_reload_networkd) {
+            actions.push_back(reload_of(net::manager_kind::networkd));
+        }
+    }
+    return actions;
+}
+
+}  // namespace diskhb::cli
