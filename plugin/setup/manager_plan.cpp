@@ -48,10 +48,10 @@ std::vector<setup_action> keep_addresses(const manager_facts& facts) {
             continue;
         }
         auto& text = files.try_emplace(path, facts.of_network_manager).first->second;
-        const auto section =
-            fmt::format("[device-diskhb-{0}]\nmatch-device=interface-name:{0}\n"
-                        "ignore-carrier=yes\n",
-                        each.name);
+        const auto section = fmt::format(
+            "[device-diskhb-{0}]\nmatch-device=interface-name:{0}\n"
+            "ignore-carrier=yes\n",
+            each.name);
         text += text.empty() ? drop_in_head : "";
         text += text.find(section) == std::string::npos ? section : "";
     }

@@ -56,8 +56,8 @@ std::string site_keys(const plan_facts& input, const health::ring_layout& ring) 
 std::string first_config(const plan_facts& input, const ring_list& rings) {
     const auto& first = rings.front();
     auto text = fmt::format("# See diskhb.toml(5). Keep this file the same on all nodes{}.\n{}{}{}",
-                            first.sites ? " of a site" : "", ring_head(input, first), peer_keys(input),
-                            site_keys(input, first));
+                            first.sites ? " of a site" : "", ring_head(input, first),
+                            peer_keys(input), site_keys(input, first));
     for (const auto& ring : std::span(rings).subspan(1)) {
         text += "\n" + ring_head(input, ring);
     }

@@ -37,7 +37,7 @@ struct team_message {
     std::vector<unsigned> former_rings;  // their links
     bool has_former_name = false;        // a volume has, so all daemons stop before the format
     std::uint32_t paths_digest = 0;      // of the named volumes, if all nodes must name the same
-    std::string drawn_key;           // for new volumes; all take that of the lowest node
+    std::string drawn_key;               // for new volumes; all take that of the lowest node
 };
 BOOST_DESCRIBE_STRUCT(team_message, (),
                       (request, step, exit_code, error, has_acted, has_pacemaker, volume_uuid,

@@ -26,8 +26,8 @@ struct placement {
     std::string fence_agent;                // the one that reserves the LUN; usually empty
     bool has_exclusive_lock = false;        // as an image of Ceph
     bool is_in_cloud = false;
-    std::string multipath_map;  // if the volume is one of its paths
-    bool has_twin = false;      // another disk is the same LUN, and no map joins them
+    std::string multipath_map{};  // if the volume is one of its paths
+    bool has_twin = false;        // another disk is the same LUN, and no map joins them
 };
 
 }  // namespace diskhb::volume

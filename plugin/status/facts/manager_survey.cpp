@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <filesystem>
-#include <regex>
 #include <sstream>
 
 #include "base/content_of.hpp"
@@ -19,25 +18,31 @@ constexpr const char* networkd_folder = "/etc/systemd/network";
 constexpr const char* drop_in_name = "99-diskhb.conf";
 
 // A reload makes systemd-networkd begin its leases anew, and remove the routes and rules of others.
-// diskhbd puts its own back.
+// Those of the kernel (2) and of its own files (4) stay, and diskhbd puts its own back.
 bool may_reload_networkd() {
     const std::vector<daemon::program_call> calls{
         {{"ip", "-oneline", "address", "show", "dynamic"}},
         {{"ip", "-oneline", "-Numeric", "-details", "route", "show", "table", "all"}},
         {{"ip", "-4", "-Numeric", "-details", "rule"}},
         {{"ip", "-6", "-Numeric", "-details", "rule"}}};
-    const std::regex harmless(fmt::format(".* proto (2|4|kernel|static|{}|{})( .*)?",
-                                          net::route_protocol, net::carried_protocol));
-    return std::ranges::all_of(
-        daemon::run_programs(calls, std::chrono::seconds(5)), [&](const auto& said) {
-            std::istringstream lines(said.output);
-            for (std::string line; std::getline(lines, line);) {
-                if (!std::regex_match(line, harmless)) {
-                    return false;
-                }
-            }
-            return said.exit_code == 0 || said.output.empty();
-        });
+    const auto is_harmless = [](const std::string& line) {
+        const auto at = line.find(" proto ");
+        std::string protocol;
+        std::istringstream(at == std::string::npos ? "" : line.substr(at + 7)) >> protocol;
+        return std::set<std::string>{"2", "4", std::to_string(net::route_protocol),
+                                     std::to_string(net::carried_protocol)}
+            .contains(protocol);
+    };
+    return std::ranges::all_of(daemon::run_programs(calls, std::chrono::seconds(5)),
+                               [&](const auto& said) {
+                                   std::istringstream lines(said.output);
+                                   for (std::string line; std::getline(lines, line);) {
+                                       if (!is_harmless(line)) {
+                                           return false;
+                                       }
+                                   }
+                                   return said.exit_code == 0 || said.output.empty();
+                               });
 }
 
 // Routes that stay without a carrier would keep traffic from the other interface.

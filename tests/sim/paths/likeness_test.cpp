@@ -62,8 +62,8 @@ TEST(likeness, a_lost_carrier_proves_nothing_if_the_addresses_go_with_it) {
     settings.votes = {{1, 1}, {2, 1}, {3, 1}};
     const auto is_proven_with = [&](standing stands, bool loses_addresses) {
         const path_view other = view_with({stands});
-        path_view last = other;
-        last.report->networks[0].loses_addresses = loses_addresses;
+        path_view last = view_with({stands});
+        last.report->networks.at(0).loses_addresses = loses_addresses;
         last = as_read(last);
         ringd::vote_count votes;
         votes.needed = 2;
