@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Drops what knet receives on a network that loses most of its packets, once the ring has closed
-// (doc/design/path-choice.md, "Heavy loss"). The rules expire 0.9 s after the last step, so a
-// diskhbd that hangs or dies blocks nothing. Not thread-safe.
+// While the ring is shut, drops what knet would not take without diskhb (doc/design/path-choice.md,
+// "What knet must not get"). The rules expire 0.9 s after the last step, so a diskhbd that hangs or
+// dies blocks nothing. Not thread-safe.
 #pragma once
 
 #include "plugin/firewall/table_keeper.hpp"

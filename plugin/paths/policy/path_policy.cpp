@@ -540,6 +540,9 @@ void path_policy::choose_gate(const moment& at, const peer_sight& peer) {
     choice.holds_back = state.gate.state() != gate_state::open;
     // With a link, knet takes data that it would drop in the control.
     choice.keeps_link = state.gate.has_carried() && choice.gate != ring_gate::closed;
+    // A token that ARP has kept may arrive late, and its sender would then part first.
+    choice.drops_token = state.gate.state() >= gate_state::held && peer.up == 0 &&
+                         peer.is_ring_sound && at.input.has_corosync;
     choice.reasons.mute = judge_mute(at, peer, choice.is_shut);
     choice.muted = choice.reasons.mute == mute_reason::yields ? state.proven_loss : link_set{0};
 }

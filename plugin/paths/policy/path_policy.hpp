@@ -71,7 +71,8 @@ struct peer_choice {
     // For `time_limit`: why, and when a sound network ends that.
     closing_cause cause{};
     std::optional<std::chrono::nanoseconds> opens_in{};
-    link_set muted = 0;  // lose so much that this node must drop what knet receives on them
+    link_set muted = 0;        // lose so much that this node must drop what knet receives on them
+    bool drops_token = false;  // that arrives by a network, as knet would without the ring's link
     peer_reasons reasons{};
 };
 

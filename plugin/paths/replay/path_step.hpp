@@ -68,7 +68,7 @@ DISKHB_RECORDED_STRUCT(blame, is_cut_off, is_apart, node_id, cause)
 DISKHB_RECORDED_STRUCT(peer_reasons, reach, is, offer, mute, duplicates)
 DISKHB_RECORDED_STRUCT(peer_choice, stands_back, is_in_effect, is_theirs, gap, stall, steady_needed,
                        may_copy, avoided, their_loss_percent, gate, is_shut, holds_back, keeps_link,
-                       is_apart, cause, opens_in, muted, reasons)
+                       is_apart, cause, opens_in, muted, drops_token, reasons)
 DISKHB_RECORDED_STRUCT(path_decision, view, peers, blamed, needs_evidence, split, arrival, takeover)
 DISKHB_RECORDED_STRUCT(path_step, rules, input, now, decision)
 

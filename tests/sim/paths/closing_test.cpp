@@ -529,6 +529,23 @@ TEST(quorum_disk, leaves_halves_joined_that_cannot_be_ranked) {
     EXPECT_TRUE(world.closes_in_time());
 }
 
+TEST(closing, drops_a_late_token_only_while_knet_has_no_network) {
+    closing_world world(2, {shared});
+    world.run(30s);
+    EXPECT_FALSE(world.choice(2, 1).drops_token);
+    world.lans[0].nics[1] = cable;
+    world.run(500ms);
+    EXPECT_TRUE(world.choice(2, 1).holds_back);
+    EXPECT_FALSE(world.choice(2, 1).drops_token);
+    world.run(2500ms);
+    EXPECT_TRUE(world.choice(2, 1).drops_token);
+    world.run(30s);
+    world.lans[0].nics[1] = none;
+    world.run(5s);
+    EXPECT_TRUE(world.choice(2, 1).is_shut);
+    EXPECT_FALSE(world.choice(2, 1).drops_token);
+}
+
 // knet keeps the link, and a few probes are answered.
 TEST(heavy_loss, mutes_the_link_at_the_worse_node_until_it_is_clean) {
     for (const unsigned nodes : {2U, 3U}) {

@@ -136,11 +136,12 @@ void simulated_daemon::step_paths() {
         [](ringd::path_policy& policy, const auto& rules, const auto& input, clock_time when)
             -> const ringd::path_decision& { return policy.step(rules, input, when); }));
 
-    closed_ = unlinked_ = shut_ = 0;
+    closed_ = unlinked_ = shut_ = tokenless_ = 0;
     for (const auto& [node_id, choice] : outcome().decision.peers) {
         closed_ |= outcome().decision.passes_corosync_to(node_id) ? 0 : only(node_id - 1);
         unlinked_ |= choice.keeps_link ? 0 : closed_ & only(node_id - 1);
         shut_ |= choice.is_shut ? only(node_id - 1) : 0;
+        tokenless_ |= choice.drops_token ? only(node_id - 1) : 0;
         muted_[node_id - 1] = seen_.own->tables ? choice.muted : 0;
     }
     const bool is_carrying = std::ranges::any_of(outcome().decision.peers, [&](const auto& each) {

@@ -50,7 +50,9 @@ class simulated_daemon {
     // A packet of knet that this node sends. Both return whether it arrives, on whichever way.
     bool send_by_ring(unsigned to, bool is_data);
     bool send_by_network(unsigned to, unsigned link, bool is_data, bool arrives);
-    bool mutes(unsigned from, unsigned link) const { return has(muted_[from], link); }
+    bool mutes(unsigned from, unsigned link, bool is_data) const {
+        return has(muted_[from], link) || (is_data && has(tokenless_, from));
+    }
 
     // See outsiders::relay_hooks.
     std::optional<outsiders::onward> passes_on(const net::ip_address& address, bool is_proof);
@@ -131,6 +133,7 @@ class simulated_daemon {
     time carried_for_{0};
     node_set shut_ = 0;  // to all but the relay's proof
     by_node<unsigned> muted_{};
+    node_set tokenless_ = 0;
     ringd::reason_watch reasons_;
     std::map<std::string, std::string> told_;  // by subject
 

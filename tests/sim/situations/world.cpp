@@ -267,7 +267,7 @@ bool world::carry(unsigned from, unsigned to, unsigned link, knet::content what)
     const bool is_data = what == knet::content::data;
     const unsigned serial = static_cast<unsigned>(what) + (is_data ? serial_++ : 0);
     const bool arrives = wires_.passes(from, to, at_.the.links[link], packet::corosync, serial) &&
-                         !(running(to) != nullptr && running(to)->mutes(from, link));
+                         !(running(to) != nullptr && running(to)->mutes(from, link, is_data));
     return sender != nullptr ? sender->send_by_network(to, link, is_data, arrives) : arrives;
 }
 
