@@ -102,8 +102,8 @@ This table decides what diskhbd does when the network fails. *systemctl reload d
 
 *client_networks* = ["_INTERFACE_", ...]
 	The interfaces by which clients reach the nodes, such as ["eth1"]. In a split, the other networks then count only if
-	they have a virtual IP, a guest, virtual functions or storage. Use the same list on all nodes. A node that has none of
-	these interfaces ignores the key, and *diskhb check -v* says so. Default: every network that is not plainly the
+	they have a virtual IP, a guest, virtual functions or storage. Name a bridge or a bond, not its ports. A node that lacks
+	one of these networks ignores the whole key, and *diskhb check -v* says so. Default: every network that is not plainly the
 	nodes' own.
 
 *relay* = true | false

@@ -3,6 +3,7 @@
 
 #include <tuple>
 
+#include "base/printable.hpp"
 #include "plugin/sensor/client_evidence.hpp"
 
 namespace diskhb::ringd {
@@ -75,15 +76,19 @@ void host_sensor::take(std::shared_ptr<const net::host_network> host,
     }
 }
 
-// A key that names no interface of this host must not make its clients unseen.
+// A wrong name must not make clients unseen, so it voids the whole key.
 void host_sensor::name_clients(const std::vector<std::string>& interfaces) {
     const auto is_named = [&](const auto& each) {
         return std::ranges::count(interfaces, each.second.facts().link.name) != 0;
     };
-    const bool has_any = std::ranges::any_of(networks_, is_named);
-    is_misnamed_ = !has_any && !interfaces.empty();
+    const auto wrong = std::ranges::find_if(interfaces, [&](const std::string& name) {
+        return std::ranges::none_of(
+            networks_, [&](const auto& each) { return each.second.facts().link.name == name; });
+    });
+    misnamed_ = wrong == interfaces.end() ? std::nullopt : std::optional(*wrong);
+    const bool applies = !interfaces.empty() && !misnamed_;
     for (auto& each : networks_) {
-        each.second.set_named(has_any ? std::optional(is_named(each)) : std::nullopt);
+        each.second.set_named(applies ? std::optional(is_named(each)) : std::nullopt);
     }
 }
 
@@ -310,9 +315,10 @@ host_states host_sensor::states() {
             }
         }
     }
-    found.no_evidence = is_misnamed_ ? "client_networks names none of its interfaces; correct that "
-                                       "key in diskhb.toml"
-                                     : why_no_evidence(found);
+    found.no_evidence = misnamed_ ? "client_networks is ignored, since '" + printable(*misnamed_) +
+                                        "' is none of its networks; name the interface that has "
+                                        "the address, or the bridge of the guests"
+                                  : why_no_evidence(found);
     return found;
 }
 

@@ -364,7 +364,7 @@ TEST(evidence, counts_a_network_on_which_a_stranger_was_once_seen) {
         world.lans[0].has_stranger = true;
         world.run(20s);
         world.lans[0].has_stranger = false;
-        world.client_networks = {is_named ? "eth1" : "eth9"};
+        world.client_networks = {"eth1", is_named ? "eth1" : "eht0"};
         world.run(300s);
         EXPECT_EQ(world.states(1).no_evidence.empty(), is_named);
         world.lans[0].nics[1] = cable;
