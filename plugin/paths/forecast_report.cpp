@@ -108,7 +108,7 @@ std::vector<control::forecast_row> forecast_of(const path_rules& settings, const
         what.has_relay &= has_any_clients;
         add(fmt::format("this node loses {}", name), what);
     }
-    add("IP between the nodes is blocked", {foreseen_fault::filter});
+    add("Corosync's network blocks IP", {foreseen_fault::filter});
     return rows;
 }
 

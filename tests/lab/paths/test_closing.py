@@ -131,7 +131,7 @@ def evidence(lab, report):
     meter = Meter(lab, rate=100)
     first = lab.nodes[0]
     told = " ".join(first.run(["diskhb", "check", "--local", "-v"], check=False).stdout.split())
-    for row in ("the switches reboot nothing moves", "this node loses eth0 as without diskhb", "IP between the nodes is blocked nothing moves"):
+    for row in ("the switches reboot nothing moves", "this node loses eth0 as without diskhb", "Corosync's network blocks IP nothing moves"):
         report.check(row in told, f"the check does not foresee '{row}': {told}")
     nodes = ", ".join(config.network_address(node.id) for node in lab.nodes)
     for what, cuts in (("only the peers are blocked", []), ("the switch is down", ["n1", "n2", "n3"])):
