@@ -103,7 +103,7 @@ class host_sensor {
     std::map<int, sensed_network> networks_;  // by the interface's index, or -1 - Corosync's link
     bool served_nodes_alone_;
     std::map<std::string, std::string> former_strangers_;  // until their interface is read
-    std::optional<std::string> misnamed_;  // in client_networks
+    std::optional<std::string> misnamed_;                  // in client_networks
     bool is_calm_ = true;
     unsigned nodes_missed_ = 0;
     unsigned vanished_for_ = 0;  // steps for which a network of clients counts that has gone

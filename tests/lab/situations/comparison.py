@@ -90,6 +90,9 @@ def choose(arguments):
     for word in arguments.lines:
         if "=" not in word and word not in every:
             raise ValueError(f"there is no line '{word}'; --list --fixed shows them")
+        name = word.split()[0] if word.strip() else word
+        if name != word and name in every and "fault=" not in word and every[name].fault != parse("").fault:
+            raise ValueError(f"'{word}': keys do not add to the fixed line {name}; copy its keys from --list --fixed")
     found = [every.get(word) or parse(word if "=" not in word.split()[0] else f"typed-{number} {word}") for number, word in enumerate(arguments.lines, 1)]
     arguments.seeds = range(arguments.seed, arguments.seed + (arguments.count or 1)) if arguments.seed is not None else ()
     arguments.shows_drawn = len(arguments.seeds) <= SHOWN_DRAWN_MOST

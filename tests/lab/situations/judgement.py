@@ -67,6 +67,8 @@ def _waits(ours, control):
 
 
 def _times(ours, control, bound_s):
+    for client in sorted(control.outages.keys() - ours.outages.keys()):
+        yield Finding(Harm.STAYS_DOWN, f"{client} is not on record, as it is in the control")
     for client, until, ours_s, control_s in _waits(ours, control):
         if client in ours.down and client not in control.down:
             yield Finding(Harm.STAYS_DOWN, f"{client} is still without service after {ours_s:.0f} s")
@@ -95,7 +97,8 @@ def _fencings(ours, control, right_winner):
     surplus = collections.Counter(ours.fenced) - collections.Counter(there)
     # A node that has died before its fencing has no name, and stands for any.
     if surplus.keys() - {DEAD} or len(ours.fenced) > len(there):
-        yield Finding(Harm.FENCING, f"fenced: {', '.join(ours.fenced)}; in the control: {', '.join(control.fenced) or 'nobody'}")
+        yield Finding(Harm.FENCING, f"fenced: {', '.join(ours.fenced)}; in the control: {', '.join(control.fenced) or 'nobody'}",
+                      max(0, len(ours.fenced) - len(there) - 1))
 
 
 def _doubles(ours, control, bound_s):
@@ -132,7 +135,7 @@ def _bound_s(run):
 
 def _price_s(situation, ours):
     """The one exception: when a proof that held ends, Corosync's timers begin only then. The product's word alone does not earn it."""
-    may_end = situation.has("switch-by-port", "switch-late") or situation.then != "nothing"
+    may_end = situation.has("switch-by-port", "switch-late") or situation.then != "nothing" and situation.after < situation.seconds
     return situation.detection_s * (may_end and ours.has_carried)
 
 

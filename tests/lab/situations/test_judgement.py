@@ -66,7 +66,8 @@ class Rules(Judging):
 
     def test_the_one_exception_needs_a_proof_that_has_held_and_a_fault_that_can_end_it(self):
         control = replace(FAILS_OVER, is_real=False)
-        for line, price_s in (("fault=switch-by-port", 6.6), ("fault=switch-late", 6.6), ("relay=yes then=stall", 6.6), ("fault=silent", 0), ("fault=switch", 0)):
+        for line, price_s in (("fault=switch-by-port", 6.6), ("fault=switch-late", 6.6), ("relay=yes then=stall", 6.6), ("fault=silent", 0), ("fault=switch", 0),
+                              ("then=lun after=300", 0)):
             for has_carried in (False, True):
                 most_s = 1 + price_s * has_carried
                 self.assertIs(self.verdict(changed(later_by(most_s, control), has_carried=has_carried), control, line=line), Verdict.SAME, line)
@@ -79,6 +80,9 @@ class Rules(Judging):
             self.assert_breach("waits 25", later_by(25, UNHARMED), control, line=line)
             for more_s in (17.1, 37.1):
                 self.assert_breach("waits", later_by(more_s, control), control, line=line)
+
+    def test_a_client_that_is_not_on_record_is_not_served(self):
+        self.assert_breach("not on record", changed(FAILS_OVER, outages={}), FAILS_OVER)
 
     def test_a_late_failover_is_told_from_none(self):
         for ours, harm in ((later_by(17), Harm.LATE), (later_by(25, UNHARMED), Harm.NO_FAILOVER), (changed(FAILS_OVER, down=[CLIENT]), Harm.STAYS_DOWN)):
