@@ -23,6 +23,7 @@
 #include "plugin/text/waiting.hpp"
 #include "plugin/traffic/relay/setup/relay_plan.hpp"
 #include "plugin/volume/setup/volume_survey.hpp"
+#include "plugin/volume/tools/placement_reader.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -68,6 +69,21 @@ void survey_files(plan_facts& input) {
             corosync::find_local_node(input.conf, corosync::read_host_identity())) {
         input.node = *node;
     }
+}
+
+// A name in /dev/disk/by-id may lead to one path of a multipath device.
+void take_multipath_maps(plan_facts& input) {
+    const auto take = [&](std::string& path) {
+        if (const auto map = volume::placement_of(path).multipath_map;
+            !map.empty() && !is_among(input.config.shared_volumes(), path)) {
+            path = map;
+        }
+    };
+    auto& wish = input.wish;
+    std::ranges::for_each(wish.volumes, take);
+    take(wish.quorum_volume);
+    take(wish.copy_to);
+    take(wish.receive);
 }
 
 void survey_network(plan_facts& input) {
@@ -199,6 +215,7 @@ plan_facts survey_for_plan(const setup_wish& wish) {
         find_config(input);  // asks for --volume
     }
     survey_files(input);
+    take_multipath_maps(input);
     if (!wish.remove) {
         find_config(input);
         if (!wish.volumes.empty() || !input.config.rings.empty()) {

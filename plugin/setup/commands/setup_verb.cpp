@@ -25,7 +25,6 @@
 #include "plugin/text/text.hpp"
 #include "plugin/text/waiting.hpp"
 #include "plugin/volume/setup/volume_survey.hpp"
-#include "plugin/volume/tools/placement_reader.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -426,21 +425,6 @@ void make_paths_absolute(setup_command& command) {
     }
 }
 
-// A name in /dev/disk/by-id may lead to one path of a multipath device.
-void take_multipath_maps(setup_command& command) {
-    const auto in_use = read_host_config_if_any(command.config).shared_volumes();
-    const auto take = [&](std::string& path) {
-        if (const auto map = volume::placement_of(path).multipath_map;
-            !map.empty() && !is_among(in_use, path)) {
-            path = map;
-        }
-    };
-    std::ranges::for_each(command.volumes, take);
-    take(command.quorum_volume);
-    take(command.copy_to);
-    take(command.receive);
-}
-
 int run_setup(setup_command command) {
     command.shell = command.pcs ? "pcs" : command.crm ? "crm" : "";
     refuse_bad_options(command);
@@ -448,13 +432,12 @@ int run_setup(setup_command command) {
     if (command.check) {
         return run_node_check(command);
     }
-    take_multipath_maps(command);
-    refuse_bad_options(command);
     // The same command on another node may finish the job between this one's plan and its wait.
     constexpr int attempts_max = 3;
     word_list done;
     for (int attempt = 1;; ++attempt) {
         auto input = survey_for_plan(command);
+        static_cast<setup_wish&>(command) = input.wish;
         if (!command.apply && !command.remove) {
             measure_for_plan(input);
         }
