@@ -29,6 +29,24 @@ bool node_hearing::arrivals::is_sound(std::size_t least) const noexcept {
     return is_recent() && steps_.count() >= least && 3 * steps_.count() >= 2 * counted_;
 }
 
+void node_hearing::node_signs::take(const moment& now, const missed_node& node,
+                                    std::span<const answer> answers) {
+    bool has_ping = false;
+    bool has_frame = false;
+    for (const answer& each : answers) {
+        const bool is_here = each.interface_index == now.interface_index;
+        if (each.kind == question_kind::ping && each.address == node.address) {
+            has_ping |= is_here;
+            replies = std::min<unsigned>(replies + 1, pings_least);
+        }
+        has_frame |= each.kind == question_kind::frame && each.token == node.call_sign && is_here;
+    }
+    pings.step(has_ping);
+    frames.step(has_frame);
+    missed_for = std::min(missed_for + 1, first_frame_most);
+    had_gap |= !now.has_carrier || (missed_for == first_frame_most && !frames.is_recent());
+}
+
 std::set<std::uint32_t> node_hearing::step(const moment& now, std::span<const missed_node> missed,
                                            std::span<const answer> answers,
                                            question_list& questions) {
@@ -39,24 +57,9 @@ std::set<std::uint32_t> node_hearing::step(const moment& now, std::span<const mi
     std::size_t pinged = 0;
     for (const missed_node& node : missed) {
         node_signs& signs = nodes_[node.node_id];
-        bool has_ping = false;
-        bool has_frame = false;
-        for (const answer& each : answers) {
-            const bool is_here = each.interface_index == now.interface_index;
-            if (each.kind == question_kind::ping && each.address == node.address) {
-                has_ping |= is_here;
-                signs.replies = std::min<unsigned>(signs.replies + 1, pings_least);
-            }
-            has_frame |=
-                each.kind == question_kind::frame && each.token == node.call_sign && is_here;
-        }
+        signs.take(now, node, answers);
         arrivals& pings = signs.pings;
         arrivals& frames = signs.frames;
-        pings.step(has_ping);
-        frames.step(has_frame);
-        signs.missed_for = std::min(signs.missed_for + 1, first_frame_most);
-        signs.had_gap |=
-            !now.has_carrier || (signs.missed_for == first_frame_most && !frames.is_recent());
         if (!now.has_carrier) {
             pings = frames = {};
             continue;

@@ -55,6 +55,8 @@ class node_hearing {
         unsigned missed_for = 0;
         bool had_gap = false;  // in the frames
         unsigned replies = 0;  // to pings, by any way
+
+        void take(const moment& now, const missed_node& node, std::span<const answer> answers);
     };
 
     std::map<std::uint32_t, node_signs> nodes_;

@@ -108,6 +108,12 @@ void refuse_outdated(const plan_facts& input) {
     }
 }
 
+// With a shell, one node adds a further ring for all, and could not give the others a key.
+bool seals_new_volume(const plan_facts& input, const std::string& key_source) {
+    return key_source == input.config.key.file || input.wish.shell.empty() ||
+           input.config.rings.size() <= 1;
+}
+
 // Neither mode is harmless in every cluster, so none is the default.
 void require_quorum_mode(const plan_facts& input) {
     const bool is_new =
@@ -157,13 +163,11 @@ void find_key(plan_facts& input, formatted_volumes volumes) {
     const auto authkey = authkey_of(input.conf);
     const auto source =
         key_source(key.file, authkey.empty() ? key_source(key.file + removed_suffix, "") : authkey);
-    // With a shell, one node adds a further ring for all, and could not give the others a key.
-    const bool is_alone = !input.wish.shell.empty() && input.config.rings.size() > 1;
     input.seal.is_used =
-        volumes.empty() ? source == key.file || !is_alone : volumes.front().second.is_sealed();
-    input.seal.draws_key = input.seal.is_used && volumes.empty() && source.empty();
+        volumes.empty() ? seals_new_volume(input, source) : volumes.front().second.is_sealed();
     input.seal.authkey = input.seal.is_used && source != key.file ? source : "";
     input.seal.found_keys.clear();
+    input.seal.draws_key = input.seal.is_used && source.empty() && volumes.empty();
     if (volumes.empty()) {
         // A user who may not read the key can still see the plan.
         const bool can_read = input.seal.is_used && access(source.c_str(), R_OK) == 0;

@@ -150,20 +150,20 @@ class path_policy {
         bool has_network = false;
         bool is_stalled = false;
         bool is_distrusted = false;
+        bool is_excluded = false;
+        stand_back own = stand_back::no;
         time stall{0};
         time earlier{0};  // the sum of earlier stalls
         time to_add{0};   // when the present one ends
         time without_view{0};
         time steady_needed{0};
         std::uint64_t stalled_incarnation = 0;
-        bool is_excluded = false;
         time excluded_changed_at{0};
-        stand_back own = stand_back::no;
         time seen_apart{0};
         time lossy_for{0};
         time reached_at{0};
-        link_set heavy_loss = 0;
         time fluent_at{0};
+        link_set heavy_loss = 0;
         link_set was_up = 0;       // for knet, during that loss
         link_set proven_loss = 0;  // more than the probes has shown it
         DISKHB_RECORDED_CLASS(peer_state, gate, is_lost, lacks_ring, known_at, steady_since,
