@@ -18,7 +18,7 @@ from stream import Stream
 
 KIND = sys.argv[1]
 HAS_PACEMAKER = KIND in ("pcs", "crm")
-LINES_MAX = 30 + 3  # the price of last-man-standing has three further lines
+LINES_MAX = 28 + 3 + 4  # with the price of last-man-standing, and the table "What happens if"
 
 
 def conf_of_kind():
