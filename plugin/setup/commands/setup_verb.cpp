@@ -320,6 +320,23 @@ void print_removed(const setup_command& command, const control::setup_output& ou
                 "");
 }
 
+void print_protection(const setup_command& command, const plan_facts& input,
+                      const control::setup_output& output) {
+    const auto config = read_host_config(command.config);
+    cluster_state state;
+    // The watches and agents have only just started.
+    wait_while(std::chrono::seconds(output.changed && input.running.links ? 15 : 0), false, [&] {
+        state = survey_protection(config, command.socket);
+        return state.level == protection::full ? "" : state.reason;
+    });
+    const auto table = output.changed ? forecast_table(ring_status_if_any(command.socket)) : "";
+    fmt::print("{}{}", folded(headline(state) + table, terminal_width()),
+               !output.changed ? "Nothing was changed.\n"
+               : state.level == protection::full && !config.rings.empty()
+                   ? "Next, prove it: diskhb drill\n"
+                   : "");
+}
+
 void print_end(const setup_command& command, const plan_facts& input, unsigned link,
                const control::setup_output& output) {
     print_notes(output, "! ");
@@ -342,20 +359,7 @@ void print_end(const setup_command& command, const plan_facts& input, unsigned l
     } else if (command.remove && !(command.drops_ring() && output.changed)) {
         print_removed(command, output);
     } else {
-        const auto config = read_host_config(command.config);
-        cluster_state state;
-        // The watches and agents have only just started.
-        wait_while(std::chrono::seconds(output.changed && input.running.links ? 15 : 0), false,
-                   [&] {
-                       state = survey_protection(config, command.socket);
-                       return state.level == protection::full ? "" : state.reason;
-                   });
-        const auto table = output.changed ? forecast_table(ring_status_if_any(command.socket)) : "";
-        fmt::print("{}{}", folded(headline(state) + table, terminal_width()),
-                   !output.changed ? "Nothing was changed.\n"
-                   : state.level == protection::full && !config.rings.empty()
-                       ? "Next, prove it: diskhb drill\n"
-                       : "");
+        print_protection(command, input, output);
     }
 }
 
@@ -425,8 +429,12 @@ void make_paths_absolute(setup_command& command) {
     }
 }
 
+const char* shell_of(const setup_command& command) {
+    return command.pcs ? "pcs" : command.crm ? "crm" : "";
+}
+
 int run_setup(setup_command command) {
-    command.shell = command.pcs ? "pcs" : command.crm ? "crm" : "";
+    command.shell = shell_of(command);
     refuse_bad_options(command);
     make_paths_absolute(command);
     if (command.check) {
