@@ -40,7 +40,8 @@ void flow_watch::step(const path_config& config, std::uint16_t receipt_port,
                           terms.wait,
                           facts.batch_interval,
                           config.knet,
-                          facts.data_mtu});
+                          facts.data_mtu,
+                          facts.copy_until});
         if (terms.lacks_receipts) {
             obstacles_.push_back(
                 fmt::format("node {} at {} acknowledges none of Corosync's packets; repair that "

@@ -14,6 +14,7 @@ struct flow_facts {
     std::chrono::nanoseconds batch_interval{0};
     bool is_up = false;  // for knet
     std::uint32_t data_mtu = 0;
+    std::chrono::nanoseconds copy_until{0};
 };
 
 class flow_watch {

@@ -245,6 +245,25 @@ std::optional<std::size_t> path_core::copy_ring_to(std::uint32_t node_id) const 
     return choice != choices.end() && choice->second.may_copy ? ring_to(node_id) : std::nullopt;
 }
 
+// A total loss needs a proof. A duplicate before the gate shuts would renew the token, and perhaps
+// on one node only, which then parts later than the other.
+path_core::time path_core::copies_until(std::uint32_t node_id,
+                                        const network_findings& findings) const {
+    const path_decision& decision = outcome_.decision;
+    const auto choice = decision.peers.find(node_id);
+    if (!decision.needs_evidence || outcome_.input.is_drill || choice == decision.peers.end() ||
+        choice->second.reasons.is != peer_case::reached) {
+        return time::max();
+    }
+    std::optional<unsigned> missed;
+    for (const auto& [address, found] : findings) {
+        if (found.path.node_id == node_id && found.path.link && found.verdict.is_proven) {
+            missed = std::min(missed.value_or(UINT_MAX), std::max(found.verdict.missed, 1U));
+        }
+    }
+    return missed ? now_ - *missed * network_judge::probe_interval : time::max();
+}
+
 bool path_core::is_down_for_knet(const peer_path& path) const noexcept {
     return has_corosync(corosync_) && path.link &&
            (links_up(corosync_, path.node_id) & bit_of(*path.link)) == 0;

@@ -82,6 +82,8 @@ class path_core {
     std::optional<std::size_t> diversion_to(std::uint32_t node_id) const;
     // The same for duplicates.
     std::optional<std::size_t> copy_ring_to(std::uint32_t node_id) const;
+    // See copy_policy::copy_until().
+    time copies_until(std::uint32_t node_id, const network_findings& findings) const;
 
     // Returns the half of the snapshot that is about the other nodes.
     peer_states decide(path_reading reading, const stepper& step);

@@ -175,7 +175,11 @@ network_findings path_service::probe(bool is_drill) {
     }
     flows_.step(
         config_, watch_.port(),
-        [this](const peer_path& path, unsigned link) { return facts_of(path.node_id, link); },
+        [&](const peer_path& path, unsigned link) {
+            flow_facts facts = facts_of(path.node_id, link);
+            facts.copy_until = core_.copies_until(path.node_id, findings);
+            return facts;
+        },
         findings);
     return findings;
 }

@@ -52,7 +52,11 @@ void copy_policy::step(time now) noexcept {
 
 std::optional<sent_packet> copy_policy::next_copy(time now) noexcept {
     while (is_copying_ && considered_ < open_.size()) {
-        const sent_packet& packet = open_[considered_++];
+        const sent_packet& packet = open_[considered_];
+        if (packet.at >= until_ && considered_ >= answered_ && now >= hold_until_) {
+            break;
+        }
+        ++considered_;
         if (packet.is_data && !packet.is_acknowledged && !is_too_old(packet, now)) {
             return packet;
         }

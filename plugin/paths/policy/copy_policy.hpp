@@ -42,6 +42,8 @@ class copy_policy {
         return wait_least + std::clamp<time>(round_trip, {}, round_trip_most) * 3 / 2;
     }
     void set_wait(time wait) noexcept { wait_ = wait; }
+    // A packet from `at` on is copied only if the network is known to lose some but not all.
+    void copy_until(time at) noexcept { until_ = at; }
 
     void take(const sent_packet& packet) noexcept;
     void take(const receipt& answer, time now) noexcept;
@@ -76,6 +78,7 @@ class copy_policy {
     std::size_t considered_ = 0;  // by next_copy()
     std::optional<std::uint32_t> next_number_;
     time wait_ = wait_least;
+    time until_ = time::max();
     time excused_at_{0};
     time hold_until_{0};
     bool is_copying_ = false;

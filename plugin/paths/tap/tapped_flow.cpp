@@ -36,6 +36,7 @@ tapped_flow::tapped_flow(const flow_order& order)
 void tapped_flow::set_order(const flow_order& order) noexcept {
     order_ = order;
     policy_.set_wait(order.wait);
+    policy_.copy_until(order.copy_until);
 }
 
 void tapped_flow::take_sent(const net::udp_view& packet, std::uint32_t interface,

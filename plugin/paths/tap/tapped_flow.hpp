@@ -27,6 +27,7 @@ struct flow_order {
     std::chrono::nanoseconds batch_interval{0};
     net::knet_traits knet;
     std::uint32_t data_mtu = 0;  // as knet has found it for the link; 0 if not known
+    std::chrono::nanoseconds copy_until = std::chrono::nanoseconds::max();
 };
 
 struct flow_report {

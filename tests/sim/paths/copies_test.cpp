@@ -109,6 +109,25 @@ TEST_F(copied_flow, copies_nothing_on_a_healthy_network_however_long_it_is) {
     EXPECT_EQ(verdict().total.lost, 0U);
 }
 
+TEST_F(copied_flow, copies_nothing_of_a_total_loss_until_it_may) {
+    policy_.copy_until(now_);
+    loss_ = 1;
+    run(200ms);
+    EXPECT_EQ(copied_.size(), 0U);
+    policy_.copy_until(now_);
+    run(1ms);
+    EXPECT_EQ(copied_.size(), 100U);
+}
+
+TEST_F(copied_flow, copies_a_packet_that_others_have_overtaken_without_leave) {
+    policy_.copy_until(now_);
+    loss_ = 0.1;
+    run(4s);
+    loss_ = 0;
+    run(100ms);
+    EXPECT_TRUE(missing_.empty());
+}
+
 TEST_F(copied_flow, copies_a_late_packet_but_does_not_call_it_lost) {
     overtaken_by_ = 70ms;
     run(10s);

@@ -217,6 +217,7 @@ void simulated_daemon::review_flows(ringd::network_findings& findings) {
                               found);
         flow->sent.set_wait(terms.wait);
         flow->may_copy = terms.may_copy;
+        flow->copy_until = paths_.copies_until(node_id, findings);
     }
 }
 
@@ -244,6 +245,13 @@ bool simulated_daemon::send_by_network(unsigned to, unsigned link, bool is_data,
         }
     }
     const clock_time later = now() + tick - 1ms;
+    // A duplicate that waits for the next probe has no delay here.
+    const auto is_answered = [&](unsigned network) {
+        return around_.wires.passes(node_, to, network, packet::probe, mark) &&
+               around_.wires.passes(to, node_, network, packet::probe, mark);
+    };
+    flow->sent.copy_until(std::ranges::any_of(at_.the.links, is_answered) ? clock_time::max()
+                                                                          : flow->copy_until);
     flow->sent.step(later);
     while (const auto copy = flow->sent.next_copy(later)) {
         arrives |= copy->mark == mark && flow->may_copy && over_open_ring(to) != nullptr;

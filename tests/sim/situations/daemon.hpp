@@ -71,6 +71,7 @@ class simulated_daemon {
         ringd::receipt_book received{0};
         ringd::flow_review review;
         bool may_copy = false;
+        std::chrono::nanoseconds copy_until{0};
     };
     struct lent_port {
         int index = 0;
