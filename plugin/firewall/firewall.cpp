@@ -227,6 +227,13 @@ std::string ufw_copy_command(const std::string& network, const std::string& ring
         network, ring);
 }
 
+std::string firewalld_command(const std::string& network, const std::vector<std::string>& options) {
+    return fmt::format(
+        "zone=$(firewall-cmd --get-zone-of-interface={0} || firewall-cmd --get-default-zone) && "
+        "firewall-cmd --zone=\"$zone\" {1} && firewall-cmd --permanent --zone=\"$zone\" {1}",
+        command_line({network}), command_line(options));
+}
+
 std::vector<firewall_table> parse_nft(const std::string& ruleset) {
     nft_parser parser;
     std::istringstream lines(ruleset);

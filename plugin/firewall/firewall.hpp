@@ -55,6 +55,10 @@ struct firewall_table {
 // the first interface does not. Empty if a name would need quotes.
 std::string ufw_copy_command(const std::string& network, const std::string& ring);
 
+// Gives the zone of `network` these options of firewall-cmd, now and for good. It has no reload,
+// which would delete the rules that other programs have added at run time.
+std::string firewalld_command(const std::string& network, const std::vector<std::string>& options);
+
 // These parse the output of `nft list ruleset` and of `iptables-save`. Pure functions.
 std::vector<firewall_table> parse_nft(const std::string& ruleset);
 std::vector<firewall_table> parse_iptables(const std::string& program, const std::string& saved);

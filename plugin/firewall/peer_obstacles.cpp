@@ -28,10 +28,7 @@ constexpr std::array<std::uint16_t, 5> ports_always_tried{22, 5404, 7789, 21064,
 std::string remedy_for(const firewall_table& table, const std::string& chain,
                        const std::string& network, const firewall_packet& on_ring) {
     if (table.is_of_firewalld()) {
-        return fmt::format(
-            "run: firewall-cmd --permanent --zone=$(firewall-cmd --get-zone-of-interface={} || "
-            "firewall-cmd --get-default-zone) --change-interface={} && firewall-cmd --reload",
-            command_line({network}), command_line({on_ring.interface}));
+        return "run: " + firewalld_command(network, {"--change-interface=" + on_ring.interface});
     }
     if (table.is_of_ufw()) {
         const auto command = ufw_copy_command(network, on_ring.interface);
@@ -389,7 +386,7 @@ std::vector<finding> peer_obstacles(const address_pairs& sources, const std::str
         found.push_back(fmt::format(
             "{0} has a strict rp_filter, which drops packets while one node has returned to the "
             "network and the other has not; add this line to a file in /etc/sysctl.d, and run "
-            "sysctl --system: net/ipv4/conf/{0}/rp_filter = 2",
+            "sysctl -p on that file: net/ipv4/conf/{0}/rp_filter = 2",
             interface));
     }
     for (const auto& problem : of_host.problems) {

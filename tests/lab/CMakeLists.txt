@@ -210,6 +210,7 @@ add_lab_test(LOADED 300 traffic/relay/test_cuts.py "2 hardened" "3 slow_third 10
 add_lab_test(WAITS 400 traffic/relay/test_firewalls.py ufw ufw-route firewalld)
 add_lab_test(WAITS 300 traffic/relay/test_guards.py firewall IN law)
 add_lab_test(WAITS 300 traffic/relay/test_guards.py addresses restraint bridge withdrawn tentative)
+add_lab_test(WAITS 300 traffic/relay/test_pasted.py)
 add_lab_test(WAITS 300 traffic/relay/test_hosts.py networks closed-ports left-out "manager nm" "manager networkd")
 add_lab_test(WAITS 300 traffic/relay/test_hosts.py second-nic IN law)
 

@@ -113,12 +113,6 @@ void open_in_ufw(const daemon::firewall_table& table, const needed_traffic& traf
 // Our interfaces join the zone of the first network, so its ports count for them too.
 void open_in_firewalld(const daemon::firewall_table& table, const needed_traffic& traffic,
                        word_list& commands) {
-    const auto in_zone_of = [](const std::string& interface, const word_list& options) {
-        return fmt::format(
-            "firewall-cmd --permanent --zone=$(firewall-cmd --get-zone-of-interface={} || "
-            "firewall-cmd --get-default-zone) {}",
-            daemon::command_line({interface}), daemon::command_line(options));
-    };
     word_list joining;
     std::map<std::string, word_list> ports;  // by NIC
     const auto open = [&](const daemon::firewall_packet& packet) {
@@ -138,11 +132,10 @@ void open_in_firewalld(const daemon::firewall_table& table, const needed_traffic
     for (const auto& each : traffic.between_nodes) {
         open(each.packet);
     }
-    add_once(commands, in_zone_of(traffic.network.interface, joining));
+    add_once(commands, daemon::firewalld_command(traffic.network.interface, joining));
     for (const auto& [interface, options] : ports) {
-        add_once(commands, in_zone_of(interface, options));
+        add_once(commands, daemon::firewalld_command(interface, options));
     }
-    add_once(commands, "firewall-cmd --reload");
 }
 
 bool has_plain_names(const needed_traffic& traffic) {

@@ -51,7 +51,8 @@ finding health_of(const daemon::program_result& crm_mon) {
     }
     if (const auto problem = problem_in(crm_mon.output); !problem.empty()) {
         return {error, problem,
-                "fix this before a drill (crm_resource --cleanup clears old failures)"};
+                "fix this before a drill (crm_resource --cleanup clears old failures, and can move "
+                "a resource back)"};
     }
     return {note, "no failed resources"};
 }

@@ -47,7 +47,7 @@ TEST(firewall_plan, repeats_the_rules_of_the_nic_in_ufw) {
 TEST(firewall_plan, adds_the_port_of_the_drill_to_the_service_of_firewalld) {
     auto input = behind("inet firewalld", "zones", "udp dport 5404-5412 accept");
     EXPECT_THAT(plan_for(input).firewall_command,
-                testing::EndsWith("default-zone) --add-port=5404/tcp && firewall-cmd --reload"));
+                testing::EndsWith("--permanent --zone=\"$zone\" --add-port=5404/tcp"));
     input.wish.without_peers = true;
     EXPECT_EQ(plan_for(input).firewall_command, "");
 }

@@ -177,7 +177,7 @@ TEST(firewall, gets_one_command_for_both_interfaces) {
     };
     EXPECT_THAT(command_for(closed("inet firewalld", "zones")),
                 testing::ContainsRegex("interface=eth0 .* --change-interface=dhb0 "
-                                       "--change-interface=dhb0r && firewall-cmd --reload$"));
+                                       "--change-interface=dhb0r$"));
     EXPECT_EQ(command_for(""), "");
 }
 

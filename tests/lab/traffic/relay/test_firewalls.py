@@ -72,8 +72,12 @@ def expect_drill(lab, report):
 
 def firewalld(lab, report):
     on_all(lab, FIREWALLS["firewalld"])
+    on_all(lab, f"firewall-cmd --add-port={CLOSED}/tcp")
     open_ports(lab, ())
+    report.check_law(connect(lab.nodes[1], OWN, CLOSED) == "refused", "the command has closed a port that was opened at run time")
     lab.set_up(lambda _: None)
+    expect_content(lab, report)
+    on_all(lab, "firewall-cmd --reload")
     expect_content(lab, report)
     expect_drill(lab, report)
     report.step("the port is closed again")
