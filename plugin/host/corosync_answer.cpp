@@ -156,7 +156,12 @@ std::string refusal_of_corosync(const std::string& conf_text) {
         throw setup_error(exit_permission, "only root can have Corosync test its configuration");
     }
     // The reason is in a line such as "parse error in config: ..." or "parser error: FILE:28: ...".
-    const auto at = done.errors.find("parse");
+    // Otherwise it is the first error, since the last only gives the exit code.
+    auto at = done.errors.find("parse");
+    if (const auto error = done.errors.find("error   [");
+        at == std::string::npos && error != std::string::npos) {
+        at = done.errors.find_first_not_of("] ", done.errors.find(']', error));
+    }
     const auto reason = at == std::string::npos
                             ? done.problem
                             : done.errors.substr(at, done.errors.find('\n', at) - at);
