@@ -73,4 +73,8 @@ std::string property_against_stonith(const std::string& cib) {
     return is_false(value) ? name : "";
 }
 
+std::vector<std::string> fence_agents_in(const std::string& cib) {
+    return model::xml_node(cib).values("//resources//*[@class='stonith']/@type");
+}
+
 }  // namespace diskhb::cli

@@ -31,4 +31,7 @@ cib_agents agents_in(const std::string& cib, bool only_of_quorum = false);
 // The name of the property that turns STONITH off; empty if it is on, or if the CIB is unknown.
 std::string property_against_stonith(const std::string& cib);
 
+// The types of the fence devices.
+std::vector<std::string> fence_agents_in(const std::string& cib);
+
 }  // namespace diskhb::cli

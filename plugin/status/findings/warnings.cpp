@@ -22,9 +22,18 @@ std::optional<finding> fence_race_warning(const corosync::corosync_conf& conf,
         rules.tie_winner != 0 || !cli::property_against_stonith(cib).empty()) {
         return std::nullopt;
     }
+    const auto agents = cli::fence_agents_in(cib);
+    const auto has = [&](const char* type) { return std::ranges::count(agents, type) != 0; };
+    if (has("fence_heuristics_ping")) {
+        return std::nullopt;
+    }
+    // A quorum disk needs a longer sync phase than SBD's default watchdog allows.
     return warning_of(
         "when the ring closes, either node may fence the other, as without diskhb",
-        "set up with --quorum=tie-breaker, so that the one with the better network wins");
+        has("fence_sbd") || has("external/sbd")
+            ? "put fence_heuristics_ping before SBD, so that a node without network cannot; see "
+              "/usr/share/doc/diskhb/quorum-disk.md"
+            : "set up with --quorum=tie-breaker, so that the one with the better network wins");
 }
 
 std::optional<finding> pair_warning(const corosync::corosync_conf& conf) {

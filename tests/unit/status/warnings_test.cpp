@@ -30,6 +30,19 @@ TEST(fence_race_warning, is_for_two_nodes_that_both_keep_quorum_when_the_ring_cl
     EXPECT_FALSE(fence_race_warning(conf, rules, ""));
 }
 
+TEST(fence_race_warning, recommends_a_ping_before_sbd) {
+    const auto warning_for = [](const std::string& agents) {
+        const auto cib =
+            "<cib><configuration><resources>" + agents + "</resources></configuration></cib>";
+        return fence_race_warning(pair_with("two_node: 1"), {}, cib).value_or(finding()).fix;
+    };
+    const std::string sbd = "<primitive id='a' class='stonith' type='fence_sbd'/>";
+    EXPECT_THAT(warning_for(""), testing::HasSubstr("--quorum=tie-breaker"));
+    EXPECT_THAT(warning_for(sbd), testing::HasSubstr("fence_heuristics_ping"));
+    EXPECT_EQ(warning_for(sbd + "<primitive id='b' class='stonith' type='fence_heuristics_ping'/>"),
+              "");
+}
+
 TEST(pair_warning, is_for_two_nodes_that_need_each_other) {
     EXPECT_TRUE(pair_warning(pair_with("two_node: 0")));
     for (const char* const key :
