@@ -9,6 +9,7 @@
 #include <iterator>
 #include <sstream>
 
+#include "plugin/host/programs.hpp"
 #include "plugin/net/interface_name.hpp"
 
 namespace diskhb::daemon {

@@ -3,9 +3,10 @@
 Its client must notice none of them. test_firewalls.py and test_hosts.py have those for firewalls and network managers."""
 import re
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from campus import FLOATING
-from relay_lab import RelayLab
+from relay_lab import RelayLab, output
 from scenario import run, settle
 from service_lab import wait_status
 
@@ -22,7 +23,7 @@ COMMANDS = (
     "diskhb measure $(sed -n 's/^volume = \"\\(.*\\)\"/\\1/p' /etc/diskhb/diskhb.toml) --seconds 1",
     "diskhb drill --seconds 2 --settle 2",
 )
-PINGS = 30
+PINGS = 60
 
 
 def body(lab, report):
@@ -31,12 +32,11 @@ def body(lab, report):
         report.step(command)
         settle(lab)
         wait_status(lab.first, "^protected")
-        client = lab.campus.far.popen(["sh", "-c", f"ping -nq -i 0.1 -c {PINGS} {FLOATING[0]} >{lab.dir}/pings"])
-        time.sleep(0.3)
-        lab.first.run(["sh", "-ec", command], timeout_s=120)
-        client.wait(60)
-        with open(f"{lab.dir}/pings", encoding="utf-8") as file:
-            answered = int(re.search(r"(\d+) received", file.read())[1])
+        with ThreadPoolExecutor() as pool:
+            client = pool.submit(output, lab.campus.far, "ping", "-nq", "-i", "0.1", "-c", str(PINGS), FLOATING[0])
+            time.sleep(0.3)
+            lab.first.run(["sh", "-ec", command], timeout_s=120)
+        answered = int(re.search(r"(\d+) received", client.result())[1])
         report.check_law(answered == PINGS, f"{PINGS - answered} pings are lost")
         report.check_law(all(len(node.members()) == 2 for node in lab.nodes), "a node has left")
 
