@@ -148,6 +148,7 @@ TEST(clients, are_remembered_after_their_address_has_gone) {
     host_world world(2, {bare, management}, true);
     world.lans[0].nics[1] = cable;
     EXPECT_EQ(outcome(world), id_set{1});
+    EXPECT_EQ(world.states(1).networks.front().view.clients, net::client_sign::certain);
 }
 
 TEST(clients, that_all_nodes_have_lost_count_against_none) {

@@ -128,6 +128,16 @@ TEST(relayed_services, leave_if_the_relay_works_only_now_and_then) {
 }
 
 // In a whole world, the node stays out without this rule too.
+TEST(arrival_policy, begins_its_wait_when_it_hears_the_others) {
+    ringd::arrival_policy policy;
+    for (milliseconds now = 100ms; now <= 20s; now += 100ms) {
+        policy.step({.may_close = true, .has_corosync = true, .hears_others = now > 10s}, now,
+                    100ms);
+        ASSERT_EQ(policy.is_arriving(), now < 10s + ringd::arrival_policy::first_proof)
+            << now.count();
+    }
+}
+
 TEST(arrival_policy, waits_for_the_views_before_it_admits_a_new_node) {
     ringd::arrival_policy policy;
     for (milliseconds now = 100ms; now <= 3s; now += 100ms) {
