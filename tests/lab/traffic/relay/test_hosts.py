@@ -232,7 +232,7 @@ def manager(lab, report):
 
     first = lab.first
     host = HOSTS[sys.argv[2]](first, [Nic("eth0", "clients", "", (f"{OWN}/24", f"{FLOATING[0]}/24"), (("0.0.0.0/0", ROUTER[0]),))])
-    first.run(["ip", "address", "flush", "eth0", "scope", "global"])
+    first.run(["sh", "-ec", "ip address flush eth0 scope global; ip -6 route flush proto boot"])
     host.install()
     host.boot()
     wait_until(is_advised, 60, "the advice of the check", 2)

@@ -21,7 +21,7 @@ COMMANDS = (
     "nft 'table inet site { chain in { type filter hook input priority 0; }; }'; nft insert rule inet site in iifname dhb0r accept",
     "chmod 640 /etc/diskhb/key",
     "diskhb measure $(sed -n 's/^volume = \"\\(.*\\)\"/\\1/p' /etc/diskhb/diskhb.toml) --seconds 1",
-    "diskhb drill --seconds 2 --settle 2",
+    "diskhb drill --seconds 3 --settle 2",
 )
 PINGS = 60
 
