@@ -37,8 +37,7 @@ class outage_scope {
         const bool goes_on = has(broken_off_, next.node) && next.began_ms <= until_ms_ + boot_ms;
         if (role_of(next.kind) == role::fault) {
             return next.began_ms <= until_ms_ ||
-                   ((goes_on || next.began_ms <= until_ms_ + relapse_ms) &&
-                    faults_.contains({next.kind, next.node}));
+                   ((goes_on || is_relapse(next)) && faults_.contains({next.kind, next.node}));
         }
         // What Pacemaker fences after the end has a cause of its own.
         const bool is_foreign = next.kind == kind::fencing && next.reason != reason::deadline;
@@ -68,6 +67,15 @@ class outage_scope {
     }
 
   private:
+    // After a fault of several nodes, the next one is another outage.
+    bool is_relapse(const fact& next) const {
+        const auto is_of_other = [&](const auto& each) {
+            return each.first == next.kind && each.second != next.node;
+        };
+        return next.began_ms <= until_ms_ + relapse_ms &&
+               std::ranges::none_of(faults_, is_of_other);
+    }
+
     // A death is an outage of its own, also while the last one is only being wound up.
     bool includes_loss(const fact& lost) const {
         const auto missed = missed_by_ms_.find(lost.node);

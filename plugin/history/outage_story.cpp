@@ -386,7 +386,11 @@ class story_writer {
         const auto network = what.network.empty() ? "the network" : what.network;
         switch (what.kind) {
             case kind::nic_failed:
-                return fmt::format("{} worked again on {}{}", network, who(what), last);
+                return fmt::format("{} {} again on {}{}", network,
+                                   what.reason == reason::no_carrier     ? "had a carrier"
+                                   : what.reason == reason::address_lost ? "had its address"
+                                                                         : "worked",
+                                   who(what), last);
             case kind::network_split:
             case kind::network_faulty:
                 return fmt::format("{} worked again {}", network, between_text(what, names_));

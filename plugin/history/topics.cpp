@@ -26,12 +26,17 @@ void take_end(topic& to, const fact& from) {
 
 std::vector<topic> fold_times(std::span<const fact> facts) {
     std::vector<topic> all;
-    std::map<std::tuple<kind, reason, std::uint32_t, std::string, int>, std::size_t> places;
+    std::map<std::tuple<kind, reason, std::uint32_t, std::string, int, node_list>, std::size_t>
+        places;
     for (const auto& each : facts) {
-        const int result =
-            each.kind == kind::fencing && each.end ? static_cast<int>(*each.end) : -1;
-        const auto [place, is_new] = places.try_emplace(
-            {each.kind, each.reason, each.node, each.network, result}, all.size());
+        const bool is_relay = each.kind == kind::relay;
+        const int result = each.kind == kind::fencing && each.end ? static_cast<int>(*each.end)
+                           : is_relay && !each.detail.empty()     ? -2
+                                                                  : -1;
+        const auto [place, is_new] =
+            places.try_emplace({each.kind, each.reason, each.node, each.network, result,
+                                is_relay ? each.others : node_list()},
+                               all.size());
         if (is_new) {
             all.push_back({each, {each.node}});
             continue;
@@ -59,7 +64,11 @@ bool explains(const topic& cause, const topic& symptom) {
     const bool is_worse = cause.kind == kind::nic_failed ||
                           (cause.kind == kind::network_split && symptom.kind != cause.kind &&
                            cause.began_ms <= symptom.began_ms);
-    return is_of_network && is_worse &&
+    // A port that has its carrier again may still be blocked.
+    const bool outlasts = symptom.kind == kind::network_split &&
+                          cause.has_ended(control::episode_end::over) &&
+                          symptom.until_ms > cause.until_ms + together_ms;
+    return is_of_network && is_worse && !outlasts &&
            (cause.node == symptom.node || has(symptom.others, cause.node));
 }
 
@@ -99,7 +108,9 @@ bool goes_with(const topic& known, const topic& next) {
     const bool is_other_half = next.kind == node_lost && has(known.tellers, next.node);
     return known.kind == next.kind && std::ranges::count(shared, next.kind) != 0 &&
            known.reason == next.reason && known.network == next.network && !is_other_half &&
-           next.began_ms <= known.began_ms + together_ms;
+           next.began_ms <= known.began_ms + together_ms && known.times == next.times &&
+           std::max(known.last_began_ms, next.last_began_ms) <=
+               std::min(known.until_ms, next.until_ms);
 }
 
 std::vector<topic> fold_nodes(const std::vector<topic>& single) {
@@ -116,7 +127,6 @@ std::vector<topic> fold_nodes(const std::vector<topic>& single) {
         known->last_node = std::abs(later_ms) < together_ms / 2 ? 0
                            : later_ms > 0                       ? each.node
                                                                 : last_node;
-        known->times = std::max(known->times, each.times);
         known->last_began_ms = std::max(known->last_began_ms, each.last_began_ms);
         add_nodes(known->nodes, each.nodes);
         take_end(*known, each);

@@ -72,6 +72,26 @@ void episode_list::follow_clock(const clock_reading& now) {
     }
 }
 
+// A fault that other nodes had too, or an action with another cause or outcome, was another event.
+bool episode_list::is_repeat(const entry& last, const sighting& seen) const {
+    if (last.end == episode_end::unknown) {
+        return true;
+    }
+    if (seen.kind == episode_kind::relay) {
+        return last.detail.empty() && seen.detail.empty();
+    }
+    if (seen.kind == episode_kind::ring_closed) {
+        return last.reason == seen.reason;
+    }
+    const bool is_of_node =
+        seen.kind == episode_kind::nic_failed || seen.kind == episode_kind::volume_lost;
+    return !is_of_node || std::ranges::none_of(entries_, [&](const entry& each) {
+        return each.kind == last.kind && each.node != last.node &&
+               each.last_began_ms < last.ended_ms &&
+               each.ended_ms.value_or(INT64_MAX) > last.last_began_ms;
+    });
+}
+
 episode_list::entry& episode_list::entry_for(const sighting& seen) {
     const auto last = std::find_if(entries_.rbegin(), entries_.rend(), [&](const entry& each) {
         return !each.told_at && is_same_matter(each, seen);
@@ -83,6 +103,7 @@ episode_list::entry& episode_list::entry_for(const sighting& seen) {
     // Each loss of a node is a change of the membership, and may cost a fencing.
     const std::int64_t since_ms = seen.since.count();
     if (last == entries_.rend() || seen.kind == episode_kind::node_lost ||
+        !is_repeat(*last, seen) ||
         since_ms - last->ended_ms.value_or(0) > continues_within.count()) {
         return append({{.id = fmt::format("{}-{}", incarnation_, ++ids_),
                         .kind = seen.kind,

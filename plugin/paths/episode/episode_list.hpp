@@ -44,6 +44,7 @@ class episode_list {
     };
 
     void follow_clock(const clock_reading& now);
+    bool is_repeat(const entry& last, const sighting& seen) const;
     entry& entry_for(const sighting& seen);
     void take(const sighting& seen);
     void take_told(control::episode told, episode_time now);

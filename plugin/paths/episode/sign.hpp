@@ -3,6 +3,7 @@
 // (doc/design/episodes.md). A pure state machine; not thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <set>
@@ -40,7 +41,8 @@ bool is_same_matter(const auto& one, const auto& other) {
                                  kind == network_faulty || kind == peers_on_ring || kind == relay;
     return kind == other.kind && one.node == other.node &&
            (!has_one_reason || one.reason == other.reason) &&
-           (!has_one_network || one.network == other.network);
+           (!has_one_network || one.network == other.network) &&
+           (kind != relay || std::ranges::equal(one.others, other.others));
 }
 
 // A sign that is in force, or whose end is reported in this step.

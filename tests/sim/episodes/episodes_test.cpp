@@ -240,6 +240,20 @@ TEST_P(episodes, tell_a_crash_and_a_lost_volume) {
     expect_on_all(volume, {"volume_lost n1: over"}, all_kinds);
 }
 
+TEST_P(episodes, never_continue_the_fault_of_a_switch_for_one_cable) {
+    episode_world world(GetParam(), {shared});
+    world.lans[0].of_switch = nic_fault::cable;
+    world.pass(10s);
+    world.lans[0].of_switch = nic_fault::none;
+    world.pass(20s);
+    world.lans[0].nics[2] = nic_fault::cable;
+    world.pass(3s);
+    for (const control::episode& each : world.episodes(1)) {
+        EXPECT_TRUE(each.kind != episode_kind::nic_failed || each.times == 1);
+    }
+    EXPECT_THAT(world.told(1), testing::Contains("nic_failed no_carrier n2 eth0"));
+}
+
 TEST(episodes_of_three, date_a_second_failed_nic_from_its_own_fault) {
     for (const nic_fault fault : {nic_fault::cable, nic_fault::silent}) {
         episode_world world(3, {shared});

@@ -180,7 +180,7 @@ TEST_F(story_test, tells_a_pulled_cable_with_its_fencing_as_one_outage) {
                         "diskhb closed the ring to n1, because its clients could not reach it",
                         StartsWith("n1 dropped out of the cluster"),
                         "Pacemaker asked to have n1 fenced", "n2 fenced n1",
-                        "eth0 worked again on n1", "n1 rejoined the cluster",
+                        "eth0 had a carrier again on n1", "n1 rejoined the cluster",
                         "diskhb opened the ring to n1 again", "the outage was over"));
     }
 }
@@ -481,7 +481,8 @@ TEST_F(story_test, blames_no_single_node_for_the_switch) {
                 StartsWith("all nodes have no carrier on eth0, as when the switch fails"));
     EXPECT_THAT(line(37), StartsWith("n1 has no carrier on eth0; the ring carries"));
     EXPECT_THAT(only_outage().nodes, ElementsAre("n1", "n2", "n3"));
-    EXPECT_THAT(steps(), testing::Contains("eth0 worked again on all nodes, last of all n1"));
+    EXPECT_THAT(steps(),
+                testing::Contains("eth0 had a carrier again on all nodes, last of all n1"));
 }
 
 TEST_F(story_test, believes_a_node_about_its_own_interfaces) {
@@ -621,6 +622,41 @@ TEST_F(story_test, merges_the_full_records_of_32_nodes) {
     ASSERT_EQ(all.outages.size(), 150U);
     EXPECT_EQ(all.outages.back().episodes.size(), 2U);
     EXPECT_THAT(all.outages.back().steps.at(1).text, HasSubstr("between n1 and the other nodes"));
+}
+
+TEST_F(story_test, keeps_a_failed_switch_apart_from_a_later_cable) {
+    for (const std::uint32_t node : {1U, 2U}) {
+        tell(1, kind::nic_failed, reason::no_carrier, node, 0, 10);
+    }
+    const auto before = outages_at(30).front().summary;
+    tell(1, kind::nic_failed, reason::no_carrier, 2, 40, 50);
+    const auto all = outages_at(60);
+    ASSERT_EQ(all.size(), 2U);
+    EXPECT_EQ(all.front().summary, before);
+    EXPECT_THAT(all.back().summary, StartsWith("n2 had no carrier on eth0;"));
+}
+
+TEST_F(story_test, blames_no_switch_for_cables_that_were_never_out_together) {
+    unplug(1, 0, 1);
+    tell(1, kind::nic_failed, reason::no_carrier, 2, 2, 3);
+    tell(1, kind::network_faulty, reason::flapping, 1, 0, 20, {2});
+    for (const auto& each : outages_at(30)) {
+        EXPECT_THAT(each.summary, Not(HasSubstr("switch")));
+    }
+}
+
+TEST_F(story_test, tells_a_port_that_stays_blocked_after_its_carrier_has_returned) {
+    unplug(1, 0, 2);
+    tell(1, kind::network_split, reason::unknown, 1, 0.1, 32, {2});
+    EXPECT_THAT(outages_at(60).front().summary, HasSubstr("could not reach each other"));
+}
+
+TEST_F(story_test, keeps_a_relay_that_failed_beside_one_that_worked) {
+    unplug(1, 0, 35);
+    tell(1, kind::relay, reason::unknown, 1, 0, 35, {2}).detail = "nothing shows it";
+    unplug(1, 110, 120);
+    tell(1, kind::relay, reason::unknown, 1, 110, 120, {2});
+    EXPECT_THAT(outages_at(200).front().summary, HasSubstr("n2 tried to relay"));
 }
 
 }  // namespace
