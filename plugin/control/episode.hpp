@@ -52,7 +52,7 @@ enum class episode_reason {
     size,
     delay,
     flapping,
-    // node_lost
+    // node_lost, and `fell_silent` also daemon_silent: a pause
     fell_silent,     // on network and volume at once
     corosync_ended,  // or stood still, while the host ran
     kept_out,        // it ran, but neither network nor ring joined it to the others

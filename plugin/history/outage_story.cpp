@@ -275,7 +275,7 @@ class story_writer {
             return text +
                    ", although the nodes were up; nothing showed whose NIC or cable was at fault";
         }
-        return fault.kind == kind::daemon_silent
+        return fault.kind == kind::daemon_silent && fault.reason != reason::fell_silent
                    ? text +
                          ", although the node was a member: that daemon or its storage had failed"
                    : text;
@@ -397,7 +397,10 @@ class story_writer {
             case kind::volume_lost:
                 return fmt::format("the shared volume worked again on {}{}", who(what), last);
             case kind::daemon_silent:
-                return fmt::format("diskhbd on {} wrote to the shared volume again", who(what));
+                return what.reason == reason::fell_silent
+                           ? who(what) + " was heard again"
+                           : fmt::format("diskhbd on {} wrote to the shared volume again",
+                                         who(what));
             case kind::node_lost:
                 return fmt::format("{} rejoined the cluster{}", list_text(what.nodes, names_),
                                    last);

@@ -172,6 +172,9 @@ std::string fault_text(const topic& fault, const watch::node_names& names, tense
             return fmt::format("{} {} no access to the shared volume{}", who, have,
                                in_brackets(fault.detail));
         case kind::daemon_silent:
+            if (fault.reason == reason::fell_silent) {
+                return who + " was silent on the network and the shared volume, as in a pause";
+            }
             return fmt::format("diskhbd on {} {} nothing to the shared volume", who,
                                by_tense(when, "writes", "wrote"));
         case kind::node_lost:

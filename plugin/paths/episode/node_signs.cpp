@@ -36,6 +36,7 @@ void node_signs::step(const scene& seen, sign_filter& signs) {
         history& past = nodes_[peer.node_id];
         follow_membership(seen, peer, past, signs);
         add_silence(seen, peer, past, signs);
+        add_pause(seen, peer, past, signs);
         if (!past.lost) {
             continue;
         }
@@ -147,6 +148,23 @@ void node_signs::add_silence(const scene& seen, const peer_sight& peer, const hi
         found.kind = episode_kind::daemon_silent;
         found.hold = seen.input.patience - sign_filter::steady;
         signs.add(std::move(found));
+    }
+}
+
+// Only its return tells a pause from a death. knet's link tells it from a diskhbd that hangs.
+void node_signs::add_pause(const scene& seen, const peer_sight& peer, history& past,
+                           sign_filter& signs) {
+    const auto silent_for = silence_of(seen, peer);
+    if (!seen.is_member(peer.node_id) || seen.input.volume.is_lost) {
+        past.paused_at.reset();
+    } else if (silent_for >= stall_most && peer.up == 0 && !past.paused_at) {
+        past.paused_at = seen.now - silent_for.value_or(episode_time(0));
+    } else if (past.paused_at && peer.is_beating()) {
+        signs.add({.kind = episode_kind::daemon_silent,
+                   .reason = episode_reason::fell_silent,
+                   .node = peer.node_id,
+                   .since = *past.paused_at});
+        past.paused_at.reset();
     }
 }
 

@@ -28,6 +28,7 @@ class node_signs {
         episode_time shown_at{0};  // a view
         episode_time unanswered_at{0};
         std::optional<loss> lost{};
+        std::optional<episode_time> paused_at{};  // a member has been silent on both paths since
     };
 
     static std::optional<loss> loss_of(const scene& seen, const peer_sight& peer,
@@ -36,6 +37,8 @@ class node_signs {
                                   sign_filter& signs);
     static void add_silence(const scene& seen, const peer_sight& peer, const history& past,
                             sign_filter& signs);
+    static void add_pause(const scene& seen, const peer_sight& peer, history& past,
+                          sign_filter& signs);
     void add_own_volume(const scene& seen, sign_filter& signs);
     void add_quorum(const scene& seen, sign_filter& signs);
 

@@ -496,6 +496,15 @@ class cluster_judge {
             row.network = is_witness ? way_state::ok : way_state::faulty;
             return;
         }
+        // Nothing shows that the network is why a node is silent on both paths.
+        const bool are_silent = !missing.empty() && !is_blind(picture_.local_node_id) &&
+                                std::ranges::none_of(missing, [&](auto other) {
+                                    return is_heard(other) || view(other) != nullptr ||
+                                           std::ranges::count(picture_.unseen, other) != 0;
+                                });
+        if (are_silent && !is_carried) {
+            return;
+        }
         const auto what =
             is_general ? "the cluster has lost its network"
             : row.network == way_state::lost
