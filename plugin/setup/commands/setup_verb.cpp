@@ -411,7 +411,8 @@ int report(const setup_command& command, const plan_facts& input, unsigned link,
     if (!command.json) {
         print_end(command, input, link, output);
     }
-    return exit_ok;
+    const bool lacks_member = input.cluster.votes && !missing_members(input.cluster).empty();
+    return output.state == "waiting" && lacks_member ? exit_failed : exit_ok;
 }
 
 void refuse_failed_plan(const setup_command& command, const control::setup_output& output) {

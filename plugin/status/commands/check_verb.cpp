@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // diskhb check: checks configuration, ring, quorum, storage and firewall on all nodes.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include "diskhb/copy.hpp"
 #include "plugin/cli/verbs.hpp"
@@ -87,6 +88,12 @@ int run_check(const check_command& command) {
                     : check_after_start(config, command);
     } catch (const setup_error& problem) {
         check = {protection_without_files(problem, command.socket), {finding_of(problem)}};
+    }
+    if (command.nagios && geteuid() != 0 && !check.is_fine()) {
+        constexpr int unknown = 3;
+        fmt::print(
+            "DISKHB UNKNOWN - only root can check the volume and Corosync; run this with sudo\n");
+        return unknown;
     }
     if (command.nagios) {
         const auto [code, line] = for_nagios(check);

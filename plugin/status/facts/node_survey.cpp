@@ -287,6 +287,24 @@ void look_at_services(const host_config& config, setup_check_facts& input) {
     }
 }
 
+// stat() on a file hangs with its storage, and only another process can be left behind in it.
+void refuse_hanging(const host_config& config) {
+    std::vector<daemon::program_call> calls;
+    for (const auto& volume : config.shared_volumes()) {
+        if (!volume.starts_with("/dev/")) {
+            calls.push_back({{"test", "-e", volume}});
+        }
+    }
+    const auto results = daemon::run_programs(calls, std::chrono::seconds(8));
+    for (std::size_t index = 0; index < calls.size(); ++index) {
+        if (!results[index].exit_code && daemon::has_program("test")) {
+            throw setup_error(exit_volume, calls[index].words.back() +
+                                               ": does not respond, so this node was not checked; "
+                                               "repair the storage");
+        }
+    }
+}
+
 }  // namespace
 
 std::optional<corosync::corosync_conf> master_of(const std::string& conf_path) {
@@ -309,6 +327,7 @@ qdevice_unit find_qdevice_unit() {
 }
 
 setup_check_facts survey_node(const host_config& config, const std::string& socket, bool is_watch) {
+    refuse_hanging(config);
     setup_check_facts input;
     input.conf = daemon::read_node_file(config.corosync_conf);
     input.ring_links = config.links();
