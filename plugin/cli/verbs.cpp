@@ -13,10 +13,11 @@ std::vector<verb> add_verbs(CLI::App& app) {
         }
     };
     // The bash completion takes the verbs from all lines after the first title.
-    add_group("Subcommands", {add_setup, add_status, add_history, add_check, add_drill,
-                              add_maintenance, add_report});
-    add_group("To look closer", {add_top, add_watch, add_ping, add_verdict, add_metrics});
-    add_group("For volumes", {add_measure, add_format, add_info, add_slot, add_dump, add_capture});
+    add_group("Subcommands",
+              {add_setup, add_status, add_history, add_check, add_drill, add_report, add_metrics});
+    add_group("To look closer", {add_top, add_watch, add_ping, add_verdict});
+    add_group("For volumes", {add_maintenance, add_measure, add_format, add_info, add_slot,
+                              add_dump, add_capture});
     add_group("For the quorum device, and for two sites", {add_quorum, add_copy});
     app.footer(
         "Example:\n"

@@ -116,8 +116,9 @@ bool drops_device(const plan_facts& input) {
 
 bool suits_tie_breaker(const corosync::corosync_conf& conf) {
     const auto is_set = [&](const char* key) { return conf.find(key).value_or("0") != "0"; };
-    return conf.nodes.size() % 2 == 0 && !is_set("quorum.device.model") &&
-           !is_set("quorum.two_node") && std::ranges::none_of(startup_options, is_set) &&
+    return conf.nodes.size() % 2 == 0 && is_set("quorum.provider") &&
+           !is_set("quorum.device.model") && !is_set("quorum.two_node") &&
+           std::ranges::none_of(startup_options, is_set) &&
            std::ranges::all_of(conf.nodes, [](const auto& node) { return node.votes == 1; });
 }
 

@@ -236,8 +236,10 @@ bool is_before_setup(const status_command& command) {
 
 int run_status(const status_command& command) {
     if (!command.json && !command.cluster && is_before_setup(command)) {
-        fmt::print("{}: diskhb is not set up; begin with diskhb setup --volume LUN\n",
-                   in_colour(colour::bad, name_of(protection::none)));
+        fmt::print(
+            "{}: diskhb is not set up; begin with diskhb setup --volume LUN\n"
+            "If the other nodes have diskhb, run diskhb setup --apply instead.\n",
+            in_colour(colour::bad, name_of(protection::none)));
         return exit_no_daemon;
     }
     const lazy_config config = std::async(std::launch::deferred, read_host_config, command.config);

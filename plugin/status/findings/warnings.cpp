@@ -39,8 +39,8 @@ std::optional<finding> fence_race_warning(const corosync::corosync_conf& conf,
 std::optional<finding> pair_warning(const corosync::corosync_conf& conf) {
     const auto is_set = [&](const char* key) { return conf.find(key).value_or("0") != "0"; };
     if (conf.nodes.size() != 2 || conf.nodes[0].votes != conf.nodes[1].votes ||
-        conf.find("quorum.device.model") || is_set("quorum.two_node") ||
-        is_set("quorum.auto_tie_breaker")) {
+        !conf.find("quorum.provider") || conf.find("quorum.device.model") ||
+        is_set("quorum.two_node") || is_set("quorum.auto_tie_breaker")) {
         return std::nullopt;
     }
     return warning_of("quorum needs both nodes",

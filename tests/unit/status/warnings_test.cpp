@@ -9,7 +9,7 @@ namespace {
 corosync::corosync_conf pair_with(const std::string& quorum) {
     return corosync::parse_corosync_conf(
         "nodelist {\nnode {\nnodeid: 1\nring0_addr: 192.0.2.1\n}\nnode {\nnodeid: 2\n"
-        "ring0_addr: 192.0.2.2\n}\n}\nquorum {\n" +
+        "ring0_addr: 192.0.2.2\n}\n}\nquorum {\nprovider: corosync_votequorum\n" +
             quorum + "\n}\n",
         "c.conf");
 }
