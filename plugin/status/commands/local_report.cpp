@@ -163,12 +163,10 @@ class report_collector {
                                "--lines=20000", "--unit=pacemaker", "--unit=sbd"});
         // No name tells which parameter of an agent is secret.
         plan("cib.xml",
-             {
-            "sh", "-c",
-                R"(cibadmin --query --scope configuration 2>&1 | sed -E '/<crm_config>/,/<\/crm_config>/b; )"
-                R"(/<expression | name="(target-role|is-managed|resource-stickiness|standby)" /
-                    b; )"
-              R"(s/ value="[^"]*"/ value="(removed)"/')"});
+             {"sh", "-c", "cibadmin --query --scope configuration 2>&1 | sed -E \"$0\"",
+              R"sed(/<crm_config>/,/<\/crm_config>/b
+/<expression | name="(target-role|is-managed|resource-stickiness|standby)"/b
+s/ value="[^"]*"/ value="(removed)"/)sed"});
         plan("kernel.log", {"journalctl", "--output=short-iso-precise", since, "--reverse",
                             "--lines=2000", "_TRANSPORT=kernel"});
     }

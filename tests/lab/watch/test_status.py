@@ -16,7 +16,7 @@ PAGE = os.path.join(SOURCE, "diskhb/doc/design/reporting.md")
 VOLUME = "/run/lun"
 LOSS = "add table netdev loss; add chain netdev loss in { type filter hook ingress device eth0 priority 0; };" \
        " add rule netdev loss in numgen random mod 100 < 25 drop"
-NOT_SET_UP = "not protected: diskhb is not set up; begin with diskhb setup --volume LUN\n"
+NOT_SET_UP = "not protected: diskhb is not set up; begin with diskhb setup --volume LUN\nIf the other nodes have diskhb, run diskhb setup --apply instead.\n"
 NOT_IN_MANUAL = {
     "no vote": """\
 degraded: n3 has no vote of the quorum disk;

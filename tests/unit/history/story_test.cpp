@@ -628,9 +628,9 @@ TEST_F(story_test, keeps_a_failed_switch_apart_from_a_later_cable) {
     for (const std::uint32_t node : {1U, 2U}) {
         tell(1, kind::nic_failed, reason::no_carrier, node, 0, 10);
     }
-    const auto before = outages_at(30).front().summary;
+    const auto before = history(30).outages.front().summary;
     tell(1, kind::nic_failed, reason::no_carrier, 2, 40, 50);
-    const auto all = outages_at(60);
+    const auto all = history(60).outages;
     ASSERT_EQ(all.size(), 2U);
     EXPECT_EQ(all.front().summary, before);
     EXPECT_THAT(all.back().summary, StartsWith("n2 had no carrier on eth0;"));
@@ -640,7 +640,8 @@ TEST_F(story_test, blames_no_switch_for_cables_that_were_never_out_together) {
     unplug(1, 0, 1);
     tell(1, kind::nic_failed, reason::no_carrier, 2, 2, 3);
     tell(1, kind::network_faulty, reason::flapping, 1, 0, 20, {2});
-    for (const auto& each : outages_at(30)) {
+    const auto all = history(30);
+    for (const auto& each : all.outages) {
         EXPECT_THAT(each.summary, Not(HasSubstr("switch")));
     }
 }
@@ -648,7 +649,7 @@ TEST_F(story_test, blames_no_switch_for_cables_that_were_never_out_together) {
 TEST_F(story_test, tells_a_port_that_stays_blocked_after_its_carrier_has_returned) {
     unplug(1, 0, 2);
     tell(1, kind::network_split, reason::unknown, 1, 0.1, 32, {2});
-    EXPECT_THAT(outages_at(60).front().summary, HasSubstr("could not reach each other"));
+    EXPECT_THAT(history(60).outages.front().summary, HasSubstr("could not reach each other"));
 }
 
 TEST_F(story_test, keeps_a_relay_that_failed_beside_one_that_worked) {
@@ -656,7 +657,7 @@ TEST_F(story_test, keeps_a_relay_that_failed_beside_one_that_worked) {
     tell(1, kind::relay, reason::unknown, 1, 0, 35, {2}).detail = "nothing shows it";
     unplug(1, 110, 120);
     tell(1, kind::relay, reason::unknown, 1, 110, 120, {2});
-    EXPECT_THAT(outages_at(200).front().summary, HasSubstr("n2 tried to relay"));
+    EXPECT_THAT(history(200).outages.front().summary, HasSubstr("n2 tried to relay"));
 }
 
 }  // namespace
