@@ -162,9 +162,8 @@ class report_collector {
         plan("pacemaker.log", {"journalctl", "--output=short-iso-precise", since, "--reverse",
                                "--lines=20000", "--unit=pacemaker", "--unit=sbd"});
         // No name tells which parameter of an agent is secret.
-        plan("cib.xml",
-             {"sh", "-c", "cibadmin --query --scope configuration 2>&1 | sed -E \"$0\"",
-              R"sed(/<crm_config>/,/<\/crm_config>/b
+        plan("cib.xml", {"sh", "-c", "cibadmin --query --scope configuration 2>&1 | sed -E \"$0\"",
+                         R"sed(/<crm_config>/,/<\/crm_config>/b
 /<expression | name="(target-role|is-managed|resource-stickiness|standby)"/b
 s/ value="[^"]*"/ value="(removed)"/)sed"});
         plan("kernel.log", {"journalctl", "--output=short-iso-precise", since, "--reverse",
@@ -172,72 +171,72 @@ s/ value="[^"]*"/ value="(removed)"/)sed"});
     }
 
     void plan_corosync() {
-            plan("corosync.conf", {"sed", "s/^[[:space:]]*#.*/#/", conf_path_});
-            plan("corosync-links.txt", {"corosync-cfgtool", "-n"});
-            plan("corosync-quorum.txt", {"corosync-quorumtool", "-s", "-i"}, 2);
-            plan("corosync-cmap.txt", {"corosync-cmapctl"});
-            try {
-                const auto conf = daemon::read_node_file(conf_path_);
-                if (const auto log = conf.find("logging.logfile");
-                    log && conf.find("logging.to_logfile") == "yes") {
-                    plan("corosync.log", {"tail", "--lines=20000", "--", *log});
-                }
-            } catch (const setup_error&) {
-                // The file itself is in the report, or the reason why it is not.
+        plan("corosync.conf", {"sed", "s/^[[:space:]]*#.*/#/", conf_path_});
+        plan("corosync-links.txt", {"corosync-cfgtool", "-n"});
+        plan("corosync-quorum.txt", {"corosync-quorumtool", "-s", "-i"}, 2);
+        plan("corosync-cmap.txt", {"corosync-cmapctl"});
+        try {
+            const auto conf = daemon::read_node_file(conf_path_);
+            if (const auto log = conf.find("logging.logfile");
+                log && conf.find("logging.to_logfile") == "yes") {
+                plan("corosync.log", {"tail", "--lines=20000", "--", *log});
             }
+        } catch (const setup_error&) {
+            // The file itself is in the report, or the reason why it is not.
+        }
     }
 
     void plan_rings() {
-            const auto config = "--config=" + options_.config;
-            plan_verb("status.txt", {"status", "--verbose", config}, "control.socket");
-            plan_verb("check.txt", {"check", "--local", "--verbose", config}, "control.socket");
-            plan_verb("status.json", {"status", "--json"}, "control.socket");
-            plan_verb("cluster.txt", {"status", "--cluster", config}, "control.socket");
-            plan_verb("verdict.txt", {"verdict", config}, "control.socket");
-            plan_verb("setup-check.txt", {"setup", "--check", config, "--corosync", conf_path_},
-                      "control.socket");
-            if (options_.with_history) {
-                plan_verb("history.txt", {"history", config}, "control.socket");
+        const auto config = "--config=" + options_.config;
+        plan_verb("status.txt", {"status", "--verbose", config}, "control.socket");
+        plan_verb("check.txt", {"check", "--local", "--verbose", config}, "control.socket");
+        plan_verb("status.json", {"status", "--json"}, "control.socket");
+        plan_verb("cluster.txt", {"status", "--cluster", config}, "control.socket");
+        plan_verb("verdict.txt", {"verdict", config}, "control.socket");
+        plan_verb("setup-check.txt", {"setup", "--check", config, "--corosync", conf_path_},
+                  "control.socket");
+        if (options_.with_history) {
+            plan_verb("history.txt", {"history", config}, "control.socket");
+        }
+        const auto socket =
+            settings_["control"]["socket"].value_or(std::string(control_socket_default));
+        record_ = in_background("dhb-record", [socket] { return record_part(socket); });
+        for (std::size_t index = 0; settings_["ring"][index]; ++index) {
+            if (settings_["ring"][index]["copy_target"]) {
+                plan_verb("copy-status.txt", {"copy", "status"}, "control.copy_socket");
+                break;
             }
-            const auto socket =
-                settings_["control"]["socket"].value_or(std::string(control_socket_default));
-            record_ = in_background("dhb-record", [socket] { return record_part(socket); });
-            for (std::size_t index = 0; settings_["ring"][index]; ++index) {
-                if (settings_["ring"][index]["copy_target"]) {
-                    plan_verb("copy-status.txt", {"copy", "status"}, "control.copy_socket");
-                    break;
-                }
-            }
+        }
     }
 
     void plan_quorum() {
-            plan_verb("quorum-status.txt", {"quorum", "status"}, "quorum.socket");
-            plan_verb("quorum-status.json", {"quorum", "status", "--json"}, "quorum.socket");
-            plan_verb("quorum-check.txt", {"quorum", "check", "--config", options_.config});
+        plan_verb("quorum-status.txt", {"quorum", "status"}, "quorum.socket");
+        plan_verb("quorum-status.json", {"quorum", "status", "--json"}, "quorum.socket");
+        plan_verb("quorum-check.txt", {"quorum", "check", "--config", options_.config});
     }
 
     // These verbs print superblocks and tables, never the contents of packets.
     void plan_volumes() {
-            unsigned number = 0;
-            for (const auto& volume : volumes_) {
-                const auto name = fmt::format("volume-{}-", ++number);
-                plan_verb(name + "info.txt", {"info", volume});
-                plan_verb(name + "dump.txt", {"dump", volume});
-                if (settings_.contains("quorum")) {
-                    plan_verb(name + "quorum-dump.txt", {"quorum", "dump", volume});
-                }
+        unsigned number = 0;
+        for (const auto& volume : volumes_) {
+            const auto name = fmt::format("volume-{}-", ++number);
+            plan_verb(name + "info.txt", {"info", volume});
+            plan_verb(name + "dump.txt", {"dump", volume});
+            if (settings_.contains("quorum")) {
+                plan_verb(name + "quorum-dump.txt", {"quorum", "dump", volume});
             }
+        }
     }
 
     void run() {
-            auto results = daemon::run_programs(calls_, std::chrono::seconds(options_.timeout_s));
-            for (std::size_t index = 0; index < results.size(); ++index) {
-                auto& each = results[index];
-                if (each.exit_code != negative_[index] || each.output.empty()) {
-                    parts_[index].problem = each.problem;
-                }
-                parts_[index].text = std::move(each.output);
+        auto results = daemon::run_programs(calls_, std::chrono::seconds(options_.timeout_s));
+        for (std::size_t index = 0; index < results.size(); ++index) {
+            auto& each = results[index];
+            if (each.exit_code != negative_[index] || each.output.empty()) {
+                parts_[index].problem = each.problem;
             }
+            parts_[index].text = std::move(each.output);
+        }
     }
 
     const report_options& options_;
@@ -250,27 +249,26 @@ s/ value="[^"]*"/ value="(removed)"/)sed"});
     std::vector<control::report_part> parts_;
     std::vector<daemon::program_call> calls_;
     std::vector<int> negative_;
-    };
+};
 
-    // crm report and crm_report (pcs cluster report) have no hooks, but both collect the journal.
-    // The priority keeps the copy out of the way of those who read about an incident.
-    void copy_to_journal(control::report_node& node) {
-        auto shown = node;
-        std::erase_if(shown.parts, [](const auto& part) {
-            return part.name.ends_with(".log") || part.name.ends_with(".json");
-        });
-        const daemon::program_call call{{"systemd-cat", "--identifier=diskhb-report",
-                                         "--level-prefix=false", "--priority=debug"},
-                                        parts_text(shown)};
-        if (const auto done = daemon::run_one(call, journal_timeout); done.exit_code != 0) {
-            node.parts.push_back({"copy in the journal", call.words.front(), done.problem, {}});
-        }
+// crm report and crm_report (pcs cluster report) have no hooks, but both collect the journal.
+// The priority keeps the copy out of the way of those who read about an incident.
+void copy_to_journal(control::report_node& node) {
+    auto shown = node;
+    std::erase_if(shown.parts, [](const auto& part) {
+        return part.name.ends_with(".log") || part.name.ends_with(".json");
+    });
+    const daemon::program_call call{
+        {"systemd-cat", "--identifier=diskhb-report", "--level-prefix=false", "--priority=debug"},
+        parts_text(shown)};
+    if (const auto done = daemon::run_one(call, journal_timeout); done.exit_code != 0) {
+        node.parts.push_back({"copy in the journal", call.words.front(), done.problem, {}});
     }
+}
 
 }  // namespace
 
-control::report_node
-collect_local_report(const report_options& options) {
+control::report_node collect_local_report(const report_options& options) {
     control::report_node node{
         corosync::read_host_identity().node_name, {}, report_collector(options).collect()};
     if (!options.no_journal) {
