@@ -632,8 +632,8 @@ TEST_F(story_test, keeps_a_failed_switch_apart_from_a_later_cable) {
     tell(1, kind::nic_failed, reason::no_carrier, 2, 40, 50);
     const auto all = history(60).outages;
     ASSERT_EQ(all.size(), 2U);
-    EXPECT_EQ(all.front().summary, before);
-    EXPECT_THAT(all.back().summary, StartsWith("n2 had no carrier on eth0;"));
+    EXPECT_EQ(all.back().summary, before);
+    EXPECT_THAT(all.front().summary, StartsWith("n2 had no carrier on eth0;"));
 }
 
 TEST_F(story_test, blames_no_switch_for_cables_that_were_never_out_together) {
