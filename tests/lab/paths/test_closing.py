@@ -145,13 +145,15 @@ def evidence(lab, report):
         meter.stream.run_for(12)
         report.expect_within(f"{what}: the longest pause", meter.longest_s(first, since, since + 10) * 1000, PAUSE_MS, since=since)
         report.check(not any(path["ring_stands_back"] for node in lab.nodes for path in paths(node).values()), f"{what}: the ring has closed")
+        meter.check_unshaken(report)
         if not cuts:
             lab.stop_dropping()
         for cut in reversed(cuts):
             lab.heal(cut)
             meter.stream.run_for(5)
         settle(lab, meter.stream)
-    meter.check_unshaken(report)
+        # Corosync itself waits for the last port, and may form the same membership again.
+        report.check_law(not any(meter.missed(node, since) for node in lab.nodes), f"{what}: a node has left the membership")
 
 
 def body(lab, report):
