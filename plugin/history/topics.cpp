@@ -26,17 +26,15 @@ void take_end(topic& to, const fact& from) {
 
 std::vector<topic> fold_times(std::span<const fact> facts) {
     std::vector<topic> all;
-    std::map<std::tuple<kind, reason, std::uint32_t, std::string, int, node_list>, std::size_t>
-        places;
+    using outcome = std::tuple<std::optional<control::episode_end>, bool, node_list>;
+    std::map<std::tuple<kind, reason, std::uint32_t, std::string, outcome>, std::size_t> places;
     for (const auto& each : facts) {
         const bool is_relay = each.kind == kind::relay;
-        const int result = each.kind == kind::fencing && each.end ? static_cast<int>(*each.end)
-                           : is_relay && !each.detail.empty()     ? -2
-                                                                  : -1;
-        const auto [place, is_new] =
-            places.try_emplace({each.kind, each.reason, each.node, each.network, result,
-                                is_relay ? each.others : node_list()},
-                               all.size());
+        const outcome result{each.kind == kind::fencing ? each.end : std::nullopt,
+                             is_relay && !each.detail.empty(),
+                             is_relay ? each.others : node_list()};
+        const auto [place, is_new] = places.try_emplace(
+            {each.kind, each.reason, each.node, each.network, result}, all.size());
         if (is_new) {
             all.push_back({each, {each.node}});
             continue;

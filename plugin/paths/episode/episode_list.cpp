@@ -74,6 +74,11 @@ void episode_list::follow_clock(const clock_reading& now) {
 
 // A fault that other nodes had too, or an action with another cause or outcome, was another event.
 bool episode_list::is_repeat(const entry& last, const sighting& seen) const {
+    // Each loss of a node is a change of the membership, and may cost a fencing.
+    if (seen.kind == episode_kind::node_lost ||
+        seen.since.count() - last.ended_ms.value_or(0) > continues_within.count()) {
+        return false;
+    }
     if (last.end == episode_end::unknown) {
         return true;
     }
@@ -100,11 +105,8 @@ episode_list::entry& episode_list::entry_for(const sighting& seen) {
         return *last;
     }
     ++changes_;
-    // Each loss of a node is a change of the membership, and may cost a fencing.
     const std::int64_t since_ms = seen.since.count();
-    if (last == entries_.rend() || seen.kind == episode_kind::node_lost ||
-        !is_repeat(*last, seen) ||
-        since_ms - last->ended_ms.value_or(0) > continues_within.count()) {
+    if (last == entries_.rend() || !is_repeat(*last, seen)) {
         return append({{.id = fmt::format("{}-{}", incarnation_, ++ids_),
                         .kind = seen.kind,
                         .node = seen.node,

@@ -337,13 +337,16 @@ void print_protection(const setup_command& command, const plan_facts& input,
                    : "");
 }
 
+// Empty unless the job waits for a node that is no member.
+std::string why_unfinished(const plan_facts& input, const control::setup_output& output) {
+    return output.state == "waiting" && input.cluster.votes ? missing_members(input.cluster) : "";
+}
+
 void print_end(const setup_command& command, const plan_facts& input, unsigned link,
                const control::setup_output& output) {
     print_notes(output, "! ");
     const auto name = input.node.value_or(corosync::conf_node()).name;
-    if (const auto absent =
-            output.state == "waiting" && input.cluster.votes ? missing_members(input.cluster) : "";
-        !absent.empty()) {
+    if (const auto absent = why_unfinished(input, output); !absent.empty()) {
         print_lines({"not finished: " + absent + ", and then run this again."}, "");
     } else if (output.state == "waiting") {
         auto next = command;
@@ -411,8 +414,7 @@ int report(const setup_command& command, const plan_facts& input, unsigned link,
     if (!command.json) {
         print_end(command, input, link, output);
     }
-    const bool lacks_member = input.cluster.votes && !missing_members(input.cluster).empty();
-    return output.state == "waiting" && lacks_member ? exit_failed : exit_ok;
+    return why_unfinished(input, output).empty() ? exit_ok : exit_failed;
 }
 
 void refuse_failed_plan(const setup_command& command, const control::setup_output& output) {

@@ -90,10 +90,9 @@ int run_check(const check_command& command) {
         check = {protection_without_files(problem, command.socket), {finding_of(problem)}};
     }
     if (command.nagios && geteuid() != 0 && !check.is_fine()) {
-        constexpr int unknown = 3;
-        fmt::print(
-            "DISKHB UNKNOWN - only root can check the volume and Corosync; run this with sudo\n");
-        return unknown;
+        check.findings.clear();
+        check.state.level = protection::unknown;
+        check.state.reason = "only root can check the volume and Corosync; run this with sudo";
     }
     if (command.nagios) {
         const auto [code, line] = for_nagios(check);

@@ -251,8 +251,8 @@ s/ value="[^"]*"/ value="(removed)"/)sed"});
     std::vector<int> negative_;
 };
 
-// crm report and crm_report (pcs cluster report) have no hooks, but both collect the journal.
-// The priority keeps the copy out of the way of those who read about an incident.
+// crm report and crm_report (pcs cluster report) have no hooks, but both collect the journal. The
+// priority keeps the copy out of the way of those who read about an incident.
 void copy_to_journal(control::report_node& node) {
     auto shown = node;
     std::erase_if(shown.parts, [](const auto& part) {

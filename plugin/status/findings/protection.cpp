@@ -167,6 +167,13 @@ class cluster_judge {
         });
     }
 
+    // On the volume, and this node would know otherwise.
+    bool is_silent(std::uint32_t node_id) const {
+        return view(node_id) == nullptr && !is_heard(node_id) &&
+               !is_blind(picture_.local_node_id) &&
+               std::ranges::count(picture_.unseen, node_id) == 0;
+    }
+
     // The other members for which reach() gives this answer.
     std::vector<std::uint32_t> where(std::uint32_t node_id, node_way way, answer wanted) const {
         std::vector<std::uint32_t> found;
@@ -467,10 +474,8 @@ class cluster_judge {
                    : is_blind(node_id)                       ? not_known
                                                              : "ok";
         }
-        const bool cannot_tell =
-            is_blind(picture_.local_node_id) || std::ranges::count(picture_.unseen, node_id) != 0;
         if (!is_heard(node_id)) {
-            return cannot_tell ? not_known : "silent";
+            return is_silent(node_id) ? "silent" : not_known;
         }
         // Another host may be heard in its slot.
         return is_cut_off(node_id, by_ring) && !does_ring_stand_back() ? not_known : "ok";
@@ -497,11 +502,9 @@ class cluster_judge {
             return;
         }
         // Nothing shows that the network is why a node is silent on both paths.
-        const bool are_silent = !missing.empty() && !is_blind(picture_.local_node_id) &&
-                                std::ranges::none_of(missing, [&](auto other) {
-                                    return is_heard(other) || view(other) != nullptr ||
-                                           std::ranges::count(picture_.unseen, other) != 0;
-                                });
+        const bool are_silent = !missing.empty() && std::ranges::all_of(missing, [&](auto other) {
+            return is_silent(other);
+        });
         if (are_silent && !is_carried) {
             return;
         }

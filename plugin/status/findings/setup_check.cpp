@@ -163,10 +163,10 @@ class setup_checker {
                                                us / 1000);
             for (const auto& each :
                  corosync::check_timers(input_.conf, link, {us, us}, advised, input_.ring_links)) {
-                // check_corosync_conf() reports the cipher.
                 // On Proxmox VE, a longer token only brings the watchdog nearer.
                 const bool is_idle = input_.has_master && each.subject == "totem.token" &&
                                      each.how_bad != severity::error;
+                // check_corosync_conf() reports the cipher.
                 if ((keys.insert(each.subject).second || is_usual) && !is_idle &&
                     each.subject != "totem.crypto_cipher") {
                     add_timer(each, sample);
