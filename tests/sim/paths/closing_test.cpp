@@ -292,6 +292,27 @@ TEST(closing, of_version_0_6_0_is_obeyed) {
     }
 }
 
+TEST(closing, comes_before_corosync_gathers_beside_two_nodes_of_version_0_6_0) {
+    for (const unsigned older : {0U, 1U, 2U}) {
+        closing_world world(3, {shared});
+        world.sense = [older, sensor = world.sense](unsigned node, ringd::path_input& input) {
+            sensor(node, input);
+            for (ringd::peer_sight& peer : input.peers) {
+                if (node == 3 && peer.node_id <= older && peer.view) {
+                    peer.view->report->split->call_sign = 0;
+                }
+            }
+        };
+        world.lans[0].nics[1] = cable;
+        world.run(token * 2 / 3);
+        EXPECT_EQ(world.decision(3).peers.at(1).gate, ring_gate::suspended) << older;
+        world.run(token / 3 - 100ms);
+        EXPECT_EQ(world.decision(3).peers.at(1).gate,
+                  older == 2 ? ring_gate::closed : ring_gate::suspended)
+            << older;
+    }
+}
+
 TEST(evidence, is_that_the_nodes_hear_each_other_where_the_clients_are) {
     for (const unsigned nodes : {2U, 3U}) {
         for (const nic_fault fault : {cable, silent, firewall}) {
