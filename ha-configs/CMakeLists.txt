@@ -27,7 +27,7 @@ foreach(daemon diskhbd diskhb-quorumd diskhb-copyd)
 endforeach()
 install(FILES
     examples/corosync-beside-sbd.conf examples/corosync-quorum.conf examples/corosync-two-sites.conf
-    examples/corosync.conf examples/iscsid.conf examples/multipath.conf
+    examples/corosync.conf examples/iscsi-timeouts.sh examples/multipath.conf
     examples/diskhb-beside-sbd.toml examples/diskhb-quorum.toml examples/diskhb-two-sites.toml
     examples/diskhb.toml examples/grafana-dashboard.json examples/prometheus-alerts.yml
     examples/pacemaker-three-nodes.crm examples/pacemaker-two-nodes.crm examples/nvme-connect.sh

@@ -22,6 +22,12 @@ VOLUME = "/dev/disk/by-partlabel/diskhb-ring"
 DAEMONS = ("diskhbd", "diskhb-quorumd")
 STORAGE = (1, 2)  # the networks between nodes and array
 EXAMPLES = "/usr/share/doc/diskhb/examples"
+# An administrator's choice for all LUNs of a host, with which a lost iSCSI path stalls them for 2 s. Our examples do not make it.
+QUICK_PATHS = """for setting in 'conn[0].timeo.noop_out_interval 1' 'conn[0].timeo.noop_out_timeout 1' 'session.timeo.replacement_timeout 0'; do
+    iscsiadm -m node -o update -n "node.${setting% *}" -v "${setting#* }"
+done
+mkdir -p /etc/multipath/conf.d
+printf '%s\\n' 'defaults {' 'find_multipaths yes' '}' 'overrides {' 'fast_io_fail_tmo 0' '}' >/etc/multipath/conf.d/quick.conf"""
 # The witness reports whether its state file exists.
 DUMMY = "primitive dummy ocf:pacemaker:Dummy params state=/run/dummy op monitor interval=10s timeout=60s op start timeout=60s"
 # A report of the witness holds until its next one, which comes within a second, or the node has stopped.

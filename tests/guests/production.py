@@ -12,7 +12,7 @@ The clients and qnetd are behind that router."""
 import os
 import subprocess
 
-from cluster import EXAMPLES, Failed, Stream, expect, last, members
+from cluster import EXAMPLES, QUICK_PATHS, Failed, Stream, expect, last, members
 from lab import INITIATOR, PORTALS, TARGET, Lab, together
 from pace import pace
 
@@ -23,15 +23,7 @@ VIRTUAL_IP = "10.77.20.100"
 GUEST_IP = "10.77.30.1"  # of the guest on n1
 ROUTER = "10.77.0.10"
 RING_LUN, DATA_LUN = "/dev/mapper/diskhb-ring", "/dev/mapper/data"
-DATA_STORE = "/sys/kernel/config/target/core/fileio_1/data"
-ADD_DATA_LUN = f"""set -e
-modprobe target_core_file && mkdir -p {DATA_STORE} && cd {DATA_STORE}
-echo fd_dev_name=/var/data.img,fd_dev_size={64 << 20},fd_buffered_io=1 >control && echo 1 >enable && echo 4712 >wwn/vpd_unit_serial
-cd /sys/kernel/config/target/iscsi/{TARGET}/tpgt_1 && mkdir lun/lun_1 && ln -s {DATA_STORE} lun/lun_1/data
-for node in n1 n2; do
-    mkdir acls/{INITIATOR}$node/lun_1 && ln -s "$PWD/lun/lun_1" acls/{INITIATOR}$node/lun_1/data
-done
-"""
+STORES = "/sys/kernel/config/target/core/fileio_1"
 SWITCH = """set -e
 systemctl stop systemd-networkd.socket systemd-networkd
 sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.disable_ipv6=1 net.ipv6.conf.default.disable_ipv6=1
@@ -146,6 +138,22 @@ location web-on-n1 web 50: n1
 """
 
 
+def add_lun(name, number, serial):
+    """The commands for the array."""
+    return f"""set -e
+modprobe target_core_file && mkdir -p {STORES}/{name} && cd {STORES}/{name}
+echo fd_dev_name=/var/{name}.img,fd_dev_size={64 << 20},fd_buffered_io=1 >control && echo 1 >enable && echo {serial} >wwn/vpd_unit_serial
+cd /sys/kernel/config/target/iscsi/{TARGET}/tpgt_1 && mkdir lun/lun_{number} && ln -s {STORES}/{name} lun/lun_{number}/{name}
+for node in n1 n2; do
+    mkdir acls/{INITIATOR}$node/lun_{number} && ln -s "$PWD/lun/lun_{number}" acls/{INITIATOR}$node/lun_{number}/{name}
+done
+"""
+
+
+def wwid_of(serial):
+    return f"36001405{serial:0<25}"
+
+
 def ip(*arguments):
     subprocess.run(["ip", *arguments], check=True)
 
@@ -191,7 +199,7 @@ class Production(Lab):
 
     def registered(self):
         """For each node, by how many paths the array lets it write to the data LUN."""
-        keys = self.array.run(f"cat {DATA_STORE}/pr/res_pr_registered_i_pts")
+        keys = self.array.run(f"cat {STORES}/data/pr/res_pr_registered_i_pts")
         return {node.name: keys.count(f"{INITIATOR}{node.name}") for node in self.nodes}
 
 
@@ -216,13 +224,13 @@ def connect(lab, node):
 
 
 def log_in(lab, node):
-    """Both portals, with the examples of the installed package. The data LUN queues, as iscsid.conf there demands."""
+    """Both portals, with the example of the installed package. The data LUN queues, as quick timeouts demand."""
     node.run(f"""set -e
         echo InitiatorName={INITIATOR}{node.name} >/etc/iscsi/initiatorname.iscsi && systemctl restart iscsid
         iscsiadm -m discovery -t st -p {PORTALS[0]}
-        grep -o 'iscsiadm .*' {EXAMPLES}/iscsid.conf | sed s/TARGET/{TARGET}/ | sh -e
-        sed -e 's/wwid .*/wwid 36001405{"4711":0<25}/' \\
-            -e 's/^multipaths {{/&\\n multipath {{\\n wwid 36001405{"4712":0<25}\\n alias data\\n no_path_retry queue\\n }}/' \\
+        {QUICK_PATHS}
+        sed -e 's/wwid .*/wwid {wwid_of(4711)}/' \\
+            -e 's/^multipaths {{/&\\n multipath {{\\n wwid {wwid_of(4712)}\\n alias data\\n no_path_retry queue\\n }}/' \\
             {EXAMPLES}/multipath.conf >/etc/multipath.conf
         systemctl restart multipathd
         iscsiadm -m node -T {TARGET} --login
@@ -248,7 +256,7 @@ def make_hosts(lab):
     with open(f"{lab.folder}/share/production-authkey", "wb") as key:
         key.write(os.urandom(256))
     subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", f"{lab.folder}/share/production-key"], check=True)
-    together(lambda: [lab.array.run(each, timeout=600) for each in (ADD_DATA_LUN, SWITCH, QNETD)],
+    together(lambda: [lab.array.run(each, timeout=600) for each in (add_lun("data", 1, 4712), SWITCH, QNETD)],
              *(lambda node=node: install(lab, node) for node in lab.nodes))
     for step in (connect, log_in):
         together(*(lambda node=node, step=step: step(lab, node) for node in lab.nodes))

@@ -14,6 +14,7 @@ from lab import together, within
 from pace import pace
 from production import (CABLES, COROSYNC_VLAN, GUEST_IP, PAGE, VIRTUAL_IP, has_all_paths, is_bundled, is_protected, make_cluster,
                         make_hosts, set_up)
+from queue_checks import host_queue
 
 # The judge is that of the situations. Its folders come last, since one of them has another `lab`.
 sys.path += [os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lab", name) for name in ("situations", "lib")]
@@ -319,4 +320,5 @@ def host_path(lab):
     return f"{figure}; the volume stalled for {stalls[-1]} s"
 
 
-CHECKS = (host, host_nic, host_silent, host_lacp0, host_lacp1, host_switch, host_vlan, host_cables, host_relay, host_relayed, host_path)
+CHECKS = (host, host_nic, host_silent, host_lacp0, host_lacp1, host_switch, host_vlan, host_cables, host_relay, host_relayed, host_path,
+          host_queue)

@@ -4,8 +4,8 @@
 import json
 import re
 
-from cluster import (DAEMONS, DUMMY, EXAMPLES, STORAGE, Failed, Stream, answer, boot_of, expect, expect_restart, first_warning,
-                     journal, members, now, online, ring_losses, ring_runs, start_pacemaker, steady, use_volume, whole, without)
+from cluster import (DAEMONS, DUMMY, EXAMPLES, QUICK_PATHS, STORAGE, Failed, Stream, answer, boot_of, expect, expect_restart,
+                     first_warning, journal, members, now, online, ring_losses, ring_runs, start_pacemaker, steady, use_volume, whole, without)
 from lab import TARGET, together
 from pace import pace
 
@@ -79,14 +79,13 @@ def relogin(lab):
 
 
 def to_multipath(lab):
-    """Both portals, with the examples of the installed package, and the volume by its multipath device."""
+    """Both portals, with the example of the installed package and quick timeouts, and the volume by its multipath device."""
     wwid = lab.n1.run(f"/lib/udev/scsi_id -g -u -d $(ls {DISK} | head -n 1)").strip()
-    # The comment of iscsid.conf has the commands for a target that is known already.
     lab.on_nodes(f"""set -e
         sed 's/wwid .*/wwid {wwid}/' {EXAMPLES}/multipath.conf >/etc/multipath.conf
         systemctl stop {' '.join(DAEMONS)}
         iscsiadm -m node -T {TARGET} --logout
-        grep -o 'iscsiadm .*' {EXAMPLES}/iscsid.conf | sed s/TARGET/{TARGET}/ | sh -e
+        {QUICK_PATHS}
         iscsiadm -m node -T {TARGET} -o update -n node.startup -v automatic
         systemctl restart multipathd
         iscsiadm -m node -T {TARGET} --login
