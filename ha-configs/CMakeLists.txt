@@ -47,10 +47,10 @@ function(install_page source destination)
     install(FILES ${adapted} DESTINATION ${destination} COMPONENT diskhb)
 endfunction()
 install_page(${PROJECT_SOURCE_DIR}/README.md share/doc/diskhb)
-foreach(page CHANGELOG admin/install admin/messages admin/metrics admin/monitoring admin/operating admin/outages
-        admin/pacemaker admin/proxmox admin/quorum-disk admin/relay admin/setup admin/storage admin/troubleshooting
+foreach(page CHANGELOG admin/install admin/limits admin/messages admin/metrics admin/monitoring admin/operating
+        admin/outages admin/proxmox admin/quorum-disk admin/relay admin/setup admin/storage admin/troubleshooting
         admin/two-sites
-        design/corosync-timers design/limits design/performance design/reporting design/set-up-steps design/threats
+        design/corosync-timers design/by-hand design/performance design/reporting design/set-up-steps design/threats
         design/commands design/daemons design/traffic design/without-corosync
         design/architecture design/channel design/path-choice
         design/engine design/episodes design/format design/glossary design/hacking

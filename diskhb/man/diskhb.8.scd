@@ -53,8 +53,7 @@ direct I/O. The pages whose names end in .md are in _/usr/share/doc/diskhb_.
 
 Adds a ring to the running cluster. The command formats and measures the volume, writes diskhb.toml and corosync.conf,
 starts the daemons, and reloads Corosync. If Pacemaker runs, it also creates the resource agents. On Proxmox VE, it also
-writes _/etc/pve/corosync.conf_. If the node has a key file or Corosync has an authkey, the new volume is _sealed_,
-which means encrypted and authenticated. See _setup.md_.
+writes _/etc/pve/corosync.conf_. The new volume is _sealed_, which means encrypted and authenticated. See _setup.md_.
 
 The command runs itself on the other nodes by *ssh*(1). If ssh does not reach a node, the command names that node and
 exits with 0. Run the same command there within 12 hours. Nothing changes until the last node has done so.

@@ -258,7 +258,7 @@ volume_, which is a copy of that site's send volume. Each site then has its own 
 
 A route lets a node without network reach hosts outside the cluster. The node normally uses its gateway. While the
 gateway does not answer, the packets go over the ring to another node, which forwards them. There can be eight routes.
-_relay.md_ has the set-up.
+_by-hand.md_ has the set-up.
 
 *prefixes* = ["_PREFIX_", ...]
 	Up to 64 destinations of one IP version, such as "10.1.0.0/16" or "::/0". Required.

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The check that makes the cluster: diskhb/doc/admin/setup.md, "Set up by hand"."""
+"""The check that makes the cluster: diskhb/doc/design/by-hand.md."""
 
 import os
 import subprocess

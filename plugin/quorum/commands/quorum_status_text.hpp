@@ -11,7 +11,7 @@ namespace diskhb::cli {
 
 std::string quorum_status_text(const control::quorum_daemon_status& status);
 
-// The NAME=VALUE lines that the resource agent publishes (doc/admin/pacemaker.md, "Attributes").
+// The NAME=VALUE lines that the resource agent publishes (doc/admin/monitoring.md, "Attributes").
 std::string quorum_attributes(const control::quorum_daemon_status& status);
 // Those lines when diskhb-quorumd is not responding; `problem` is the reason.
 std::string quorum_attributes_without_daemon(const std::string& problem,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The reply from diskhb-copyd to "status": as NAME=VALUE lines, which the resource agent publishes
-// (doc/admin/pacemaker.md, "Attributes"), and as text. Pure functions; thread-safe.
+// (doc/admin/monitoring.md, "Attributes"), and as text. Pure functions; thread-safe.
 #pragma once
 
 #include <string>

@@ -37,8 +37,8 @@ def page(path, heading=None):
 def readme_text():
     """The README, and the pages that it leads to, in the order in which they are typed."""
     return "\n".join((page("diskhb/doc/admin/install.md", "Without packages"),
-                      page("diskhb/doc/admin/setup.md", "Set up by hand"),
-                      page("diskhb/doc/admin/quorum-disk.md", "Add it by hand"), page("README.md"),
+                      page("diskhb/doc/design/by-hand.md", "The ring"),
+                      page("diskhb/doc/design/by-hand.md", "The quorum disk"), page("README.md"),
                       page("diskhb/doc/admin/quorum-disk.md", "Add a quorum disk"),
                       page("diskhb/doc/admin/monitoring.md", "Look at the cluster"),
                       page("diskhb/doc/admin/monitoring.md", "The drill").split("\n### ")[0]))

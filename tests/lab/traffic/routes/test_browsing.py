@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""After the README's set-up and the steps of doc/admin/relay.md, a node without network downloads over TLS."""
+"""After the README's set-up and the steps of doc/design/by-hand.md, a node without network downloads over TLS."""
 import os
 import pathlib
 import subprocess
