@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// While the ring is shut, drops what knet would not take without diskhb (doc/design/path-choice.md,
-// "What knet must not get"). The rules expire 0.9 s after the last step, so a diskhbd that hangs or
-// dies blocks nothing. Not thread-safe.
+// Drops the errors about nodes that knet has lost and, while the ring is shut, what knet would not
+// take without diskhb (doc/design/path-choice.md, "What knet must not get"). The rules expire 0.9 s
+// after the last step, so a diskhbd that hangs or dies blocks nothing. Not thread-safe.
 #pragma once
 
 #include "plugin/firewall/table_keeper.hpp"
@@ -13,11 +13,13 @@ namespace diskhb::ringd {
 
 class link_muter {
   public:
-    void step(const path_decision& decision, const path_config& config,
-              const network_findings& findings, const own_states& own);
+    void step(const path_decision& decision, const path_config& config, const peer_states& peers,
+              const own_states& own);
 
   private:
     std::optional<table_keeper> table_;  // from its first use on
+    nft_table kept_;
+    unsigned steps_ = 0;
 };
 
 }  // namespace diskhb::ringd

@@ -131,7 +131,7 @@ void path_service::step() {
                      std::bind_front(&path_recorder::step, &recorder_));
     const path_outcome& outcome = core_.outcome();
     apply();
-    muter_.step(decision_, config_, peers.addresses, *own);
+    muter_.step(decision_, config_, peers, *own);
     keep_record(now);
     manager_.publish(outcome.outlook);
     lock.lock();
