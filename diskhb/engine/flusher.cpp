@@ -17,6 +17,8 @@ constexpr std::uint64_t identity_tag = 1;
 constexpr std::size_t stream_bytes = 256 << 10;  // see log::work::stream
 // A smaller batch gains more by waiting for further frames than by an earlier write.
 constexpr std::size_t overlap_bytes = 64 << 10;
+// A frame that waits for a batch loses little if that is written so quickly.
+constexpr std::uint64_t swift_write_ns = 10'000'000;
 
 }  // namespace
 
@@ -177,6 +179,10 @@ void flusher::on_io_ended(const io_group::outcome& ended, std::uint64_t now_ns) 
     }
     if (has_written) {
         write_latency_.record_io(ended.took_ns, now_ns);
+    }
+    if (has_written && phase_ != phase::table_write) {
+        batch_write_ns_ = (3 * batch_write_ns_ + ended.took_ns) / 4;
+        outgoing_->set_swift(batch_write_ns_ < swift_write_ns);
     }
     if (auto loss = has_read ? check_identity() : std::nullopt) {
         on_lost(std::move(*loss));

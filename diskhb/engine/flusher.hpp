@@ -257,6 +257,7 @@ class flusher {
     device::aligned_buffer batch_;
     device::aligned_buffer superblock_;  // and the table up to our block
     recent_latency write_latency_;
+    std::uint64_t batch_write_ns_ = 0;  // the mean of the last few
 };
 
 }  // namespace diskhb::engine

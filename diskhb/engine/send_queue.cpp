@@ -16,11 +16,14 @@ constexpr format::frame gap{format::every_slot, format::frame_kind{}, 0, {}};
 
 send_queue::send_queue(std::size_t capacity_bytes, std::size_t fill_bytes,
                        const routed_share& routed, const datagram_classifier* classify)
-    : fill_bytes_(fill_bytes), routed_flush_bytes_(routed.flush_bytes), classify_(classify) {
+    : routed_queue_bytes_(routed.queue_bytes),
+      fill_bytes_(fill_bytes),
+      routed_flush_bytes_(routed.flush_bytes),
+      classify_(classify) {
     for (auto& each : lanes_) {
         each.capacity_bytes = is_routed(each) ? routed.queue_bytes : capacity_bytes;
-        if (&each == &lanes_.back() && !routed.has_relay_queue) {
-            each.capacity_bytes = 0;
+        if (&each == &lanes_.back()) {
+            each.capacity_bytes *= routed.has_relay_queue ? swift_queue_factor : 0;
         }
         while (each.buffers.size() < 2) {
             each.buffers.emplace_back(format::batch_header_bytes + each.capacity_bytes);
@@ -72,6 +75,10 @@ boost::system::error_code send_queue::submit(packet_type type,
 
 bool send_queue::append(lane& to, const format::frame& content) noexcept {
     const auto area = to.buffers[to.filling].span().subspan(format::batch_header_bytes);
+    if (is_routed(to) && !is_swift_lane(to) &&
+        to.filled_bytes + format::frame_bytes(content.payload.size()) > routed_queue_bytes_) {
+        return false;
+    }
     slot_set destinations = to.filling_destinations;
     if (content.destination < format::slots_max) {
         destinations.set(content.destination);

@@ -82,6 +82,10 @@ class send_queue {
     // set_datagram. It does so only if the order of the frames for each node stays the same.
     void allow_sets(bool is_allowed) noexcept { are_sets_allowed_ = is_allowed; }
 
+    // While the volume is swift, relayed frames may fill a whole drain(), and a queue that holds
+    // all that a TCP stream has in flight. On a slow one, that would only delay the other frames.
+    void set_swift(bool is_swift) noexcept { is_swift_.store(is_swift, std::memory_order_relaxed); }
+
     // Lays out later frames for batches of at most batch_bytes, which consist of such blocks.
     void shape_batches(std::size_t block_bytes, std::size_t batch_bytes) noexcept;
 
@@ -106,7 +110,9 @@ class send_queue {
         std::uint32_t added = 0;
         std::size_t room = area.size();
         for (auto& each : lanes_) {
-            if (is_routed(each)) {
+            if (is_swift_lane(each)) {
+                room = area.size();
+            } else if (is_routed(each)) {
                 room = std::min(room, offset + routed_flush_bytes_);
             }
             while (const auto next = front(each)) {
@@ -135,6 +141,7 @@ class send_queue {
     // How many frames are searched for the members of a set. knet sends the up to 47 fragments of a
     // message to one node after the other.
     static constexpr std::size_t search_frames = 256;
+    static constexpr std::size_t swift_queue_factor = 8;
 
     struct lane {
         std::size_t capacity_bytes = 0;
@@ -167,6 +174,9 @@ class send_queue {
     bool is_routed(const lane& which) const noexcept {
         return &which >= &lanes_[static_cast<std::size_t>(packet_type::routed)];
     }
+    bool is_swift_lane(const lane& which) const noexcept {
+        return &which == &lanes_.back() && is_swift_.load(std::memory_order_relaxed);
+    }
     // The oldest frame that has not been moved yet.
     std::optional<format::frame> front(lane& from) noexcept;
     // Returns whether a gap followed `first`.
@@ -179,6 +189,8 @@ class send_queue {
     std::size_t gather_set(lane& from, std::size_t room_bytes) noexcept;
 
     bool are_sets_allowed_ = false;
+    std::atomic<bool> is_swift_{false};
+    std::size_t routed_queue_bytes_;
     std::array<format::frame, format::slots_max> moved_{};  // result of move_front()
     std::size_t fill_bytes_;
     std::size_t routed_flush_bytes_;

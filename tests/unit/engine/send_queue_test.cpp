@@ -84,6 +84,31 @@ TEST_F(send_queue_test, gives_relayed_frames_what_the_routed_ones_leave) {
     EXPECT_THAT(order, ElementsAre(1, 2, 2));
 }
 
+TEST_F(send_queue_test, gives_relayed_frames_more_room_only_on_a_swift_volume) {
+    send_queue queue(capacity, 1, {capacity, routed_share, true});
+    const std::array<std::byte, 8> payload{};
+    const auto fill = [&](packet_type type) {
+        std::size_t count = 0;
+        while (!queue.submit(type, {2, format::frame_kind::datagram, 1, payload})) {
+            ++count;
+        }
+        return count;
+    };
+    const auto drain = [&] {
+        std::vector<std::byte> area(capacity);
+        std::size_t offset = 0;
+        return queue.drain(
+            area, offset, 0, [](const auto&) {}, [](const auto&) {});
+    };
+    const std::size_t usual = fill(relayed_type);
+    queue.set_swift(true);
+    EXPECT_GE(fill(relayed_type), 7 * usual);
+    EXPECT_EQ(drain(), capacity / small_frame);
+    EXPECT_EQ(fill(packet_type::routed), usual);
+    queue.set_swift(false);
+    EXPECT_EQ(drain(), 3U);
+}
+
 TEST_F(send_queue_test, refuses_only_routed_frames_when_their_queue_is_full) {
     const std::string half(capacity / 4, 'r');
     EXPECT_FALSE(submit(half, packet_type::routed));
