@@ -108,9 +108,8 @@ std::uint64_t flusher::step(std::uint64_t now_ns) noexcept {
         return free_ns;
     }
     const auto level = outgoing_->filled();
-    const std::uint64_t patient_ns = patient_until_ns(level);
-    const std::uint64_t held_ns = std::min(patient_ns, inlined_ns_[0] + options_.keep_inline_ns);
-    const bool is_held = now_ns < held_ns && inline_count_ != 0 && !is_making_room_;
+    const std::uint64_t held_ns = held_until_ns(level);
+    const bool is_held = now_ns < held_ns && !is_making_room_;
     const flush_facts input{.queued_bytes = is_held ? 0 : level.bytes,
                             .oldest_ns = level.oldest_ns,
                             .last_write_ns = last_write_ns_,
@@ -133,7 +132,7 @@ std::uint64_t flusher::step(std::uint64_t now_ns) noexcept {
     if (decision.reason) {
         counts_->add(*decision.reason);
     }
-    flush(now_ns, level.bytes, now_ns < patient_ns);
+    flush(now_ns, level.bytes, now_ns < patient_until_ns(level));
     return now_ns;  // call again immediately: a blocking queue has already completed the write
 }
 
@@ -298,6 +297,17 @@ std::uint64_t flusher::patient_until_ns(const send_queue::level& level) const no
     const bool may_wait = !fits_inline(level.bytes) && (level.work & log::work::any) == 0 &&
                           !stopping_ && observer_->is_spare();
     return may_wait ? level.oldest_ns + options_.ttl_ns / 4 : 0;
+}
+
+// Until when the queued frames are no reason to write. They wait for room, or for the next beat if
+// they are no work, and the readers come hardly more often than that.
+std::uint64_t flusher::held_until_ns(const send_queue::level& level) const noexcept {
+    const std::uint64_t polled_ns = inlined_ns_[0] + options_.keep_inline_ns;
+    const bool joins_beat = level.bytes != 0 && level.work == 0 && !stopping_ &&
+                            options_.keep_inline_ns > options_.flush.beat_ns &&
+                            observer_->is_spare();
+    return std::max(inline_count_ == 0 ? 0 : std::min(patient_until_ns(level), polled_ns),
+                    joins_beat ? level.oldest_ns + options_.ttl_ns / 8 : 0);
 }
 
 // The inline frames that the readers of a spare ring have had time to see.

@@ -158,6 +158,7 @@ class flusher {
     void on_table_written(std::uint64_t now_ns) noexcept;
     void on_lost(volume_loss loss) noexcept;
     bool fits_inline(std::size_t bytes) const noexcept;
+    std::uint64_t held_until_ns(const send_queue::level& level) const noexcept;
     std::uint64_t patient_until_ns(const send_queue::level& level) const noexcept;
     frame_run polled_inline(std::uint64_t now_ns) const noexcept;
     void flush(std::uint64_t now_ns, std::size_t queued_bytes, bool is_patient) noexcept;

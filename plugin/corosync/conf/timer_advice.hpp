@@ -29,7 +29,7 @@ std::uint64_t one_way_us(std::uint64_t write_us, std::uint64_t read_us, std::uin
 
 // The default of poll_spare_ms, and so the longest wait of the first packet on a spare ring. Each
 // node reads the blocks of all nodes, so the load on the volume grows with the square of `nodes`.
-constexpr std::uint32_t spare_poll_ms(std::size_t nodes) noexcept { return nodes > 16 ? 125 : 50; }
+constexpr std::uint32_t spare_poll_ms(std::size_t nodes) noexcept { return nodes > 8 ? 125 : 50; }
 
 // The default of ttl_ms on a loop device. A busy real-time Corosync keeps the device's workers from
 // running for 950 ms of each second (sched(7)), and both the write and the read can wait that long.

@@ -3,6 +3,7 @@
 // up, however slow its array is. Pure; thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <span>
@@ -29,9 +30,14 @@ constexpr std::chrono::nanoseconds mean_wait(std::chrono::nanoseconds mean,
 constexpr std::optional<unsigned> choose_ring(std::span<const sound_ring> offers,
                                               std::optional<unsigned> former) noexcept {
     using namespace std::chrono_literals;
-    // A ring that takes longer to be read, such as one between sites, is the last choice.
-    const auto rank = [](const sound_ring& ring) {
-        return std::pair(ring.is_up, ring.lag <= 150ms);
+    // A ring that takes longer to be read, such as one between sites, is the last choice. Among
+    // many nodes, all spare rings do.
+    auto least = std::chrono::nanoseconds::max();
+    for (const sound_ring& each : offers) {
+        least = std::min(least, each.lag);
+    }
+    const auto rank = [least](const sound_ring& ring) {
+        return std::pair(ring.is_up, ring.lag <= 150ms || ring.lag - least <= 50ms);
     };
     const sound_ring* best = nullptr;
     for (const sound_ring& each : offers) {

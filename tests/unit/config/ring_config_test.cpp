@@ -189,9 +189,9 @@ TEST(ring_polling, has_a_budget_that_given_keys_overrule) {
     EXPECT_THROW(budget("max_iops = 49\n"), setup_error);
 }
 
-TEST(ring_polling, is_slower_above_16_nodes) {
+TEST(ring_polling, is_slower_above_8_nodes) {
     std::string conf = two_links;
-    for (int id = 3; id <= 17; ++id) {
+    for (int id = 3; id <= 9; ++id) {
         EXPECT_EQ(parse(smallest, conf).rings.at(0).engine.poll_spare, milliseconds(50));
         conf.insert(conf.rfind('}'),
                     fmt::format("node {{\nnodeid: {0}\nname: n{0}\nring0_addr: 192.0.2.{0}\n"

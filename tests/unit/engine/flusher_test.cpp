@@ -97,6 +97,23 @@ TEST_F(spare_flusher_test, shows_each_keepalive_of_a_burst_inline_for_a_poll) {
     EXPECT_EQ(count(counter::frames_written), 4U);
 }
 
+TEST_F(spare_flusher_test, leaves_keepalives_to_the_beats_if_polls_are_as_rare) {
+    make({true, 64 * 1024, 1 * ms, 40 * ms});
+    start();
+    more(counter::table_writes);
+    const std::uint64_t written = count(counter::frames_written);
+    for (int ping = 0; ping < 20; ++ping) {
+        submit(50, 'A');
+        run(20 * ms);
+    }
+    EXPECT_LE(more(counter::table_writes), 10U);
+    EXPECT_GE(count(counter::frames_written) - written, 18U);
+    submit(50, 'A');
+    submit(50, 'a');
+    run(5 * ms);
+    EXPECT_EQ(count(counter::frames_written) - written, 22U);
+}
+
 TEST_F(spare_flusher_test, makes_room_only_with_frames_that_were_polled) {
     submit_all("A");
     run(60 * ms);

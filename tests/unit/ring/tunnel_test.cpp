@@ -141,6 +141,10 @@ TEST(ring_choice, leaves_a_slow_ring_only_for_one_that_is_up_and_clearly_faster)
     EXPECT_EQ(chosen(6ms, 0ms, true, 2), 2U);
     EXPECT_EQ(chosen(1ms, 0ms, true, 2), 1U);
     EXPECT_FALSE(choose_ring({}, 1));
+    EXPECT_EQ(choose_ring(std::array{sound_ring{1, true, 160ms}, sound_ring{2, true, 70ms}}, 1),
+              2U);
+    EXPECT_EQ(choose_ring(std::array{sound_ring{1, true, 160ms}, sound_ring{2, true, 140ms}}, 1),
+              1U);
 }
 
 TEST_F(tunnel_test, sends_a_copy_in_a_lower_class_unless_it_is_too_large_or_stands_back) {
