@@ -372,7 +372,7 @@ class drill_run {
     steady::time_point asked_at_;
     std::optional<steady::time_point> passed_at_;
     const std::uint64_t drill_id_ = random_number();
-    const std::uint64_t token_ = random_number();
+    const std::uint64_t token_ = random_number() | 1;  // odd: the nodes ping their rings
     std::size_t asked_members_ = 0;
     bool is_on_ring_ = false;
     bool is_interrupted_ = false;

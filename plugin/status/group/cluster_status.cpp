@@ -102,7 +102,7 @@ class question {
         if (token_ == 0) {
             if (session_.has_started() && !members.empty()) {
                 std::random_device source;
-                token_ = (std::uint64_t{source()} << 32) | source() | 1;
+                token_ = (std::uint64_t{source()} << 32) | (source() << 2) | 2;  // even: no pings
                 since_ = steady::now();
                 const auto request = first_record_request(token_, span_);
                 records_ = record_collector(request);

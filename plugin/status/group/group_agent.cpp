@@ -28,6 +28,21 @@ drill::note_message message_of(const control::node_note& note) {
     return {{bytes.begin(), bytes.end()}};
 }
 
+// A ping ends the spare polling of all nodes, so a mere status makes do with the usual lag.
+bool wants_pings(const drill::view& seen) { return seen.token % 2 != 0; }
+
+drill::view with_lags(drill::view seen, const control::ring_daemon_status& status) {
+    for (std::size_t index = 0; !wants_pings(seen) && index < status.rings.size(); ++index) {
+        std::uint32_t& most_us = seen.rings.at(index).round_trip_us;
+        for (const auto& peer : status.rings[index].peers) {
+            if (std::ranges::count(seen.heard, peer.node) != 0) {
+                most_us = std::max(most_us, static_cast<std::uint32_t>(peer.lag_us_p50));
+            }
+        }
+    }
+    return seen;
+}
+
 }  // namespace
 
 group_agent::group_agent(boost::asio::io_context& loop, options how, handlers call)
@@ -82,7 +97,8 @@ void group_agent::answer(std::uint64_t token) {
                         ? "the node is in maintenance"
                         : "diskhbd is not responding" + (problem.empty() ? "" : ": " + problem)};
                 send(message_of(note_of(own, links_)));
-                measure_and_send(std::make_shared<drill::view>(make_view(token, own)));
+                measure_and_send(
+                    std::make_shared<drill::view>(with_lags(make_view(token, own), status)));
             }
         });
 }
@@ -126,7 +142,8 @@ void group_agent::measure_and_send(std::shared_ptr<drill::view> seen) {
             }
         });
     for (auto& ring : seen->rings) {
-        for (const auto node_id : ring.works ? seen->heard : std::vector<std::uint32_t>{}) {
+        for (const auto node_id :
+             ring.works&& wants_pings(*seen) ? seen->heard : std::vector<std::uint32_t>{}) {
             const control::request request{
                 "ping", ring.interface, node_id, {}, ping_timeout.count()};
             daemon::control_call(
