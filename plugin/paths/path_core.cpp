@@ -17,6 +17,7 @@ namespace {
 static_assert(path_policy::step_interval == network_judge::probe_interval);
 // Corosync is asked every so many steps. It logs each connection that it refuses.
 constexpr unsigned steps_per_query = 4;
+constexpr unsigned steps_per_calm_query = 12;
 constexpr unsigned steps_per_refused_query = 600;
 // A busy host stalls the sensor, and `peers` needs a moment for a lost subnet.
 constexpr unsigned steps_until_blind = 50;
@@ -137,6 +138,22 @@ bool is_avoided(const network_finding& found, const path_decision& decision) {
     const bool flaps = found.flow.fault == network_fault::flapping && found.verdict.flaps;
     return choice != decision.peers.end() && choice->second.may_copy &&
            (flaps || found.flow.fault == network_fault::size || found.verdict.dropped_bytes != 0);
+}
+
+// No decision waits for Corosync's answer while all nodes are members, on sound networks and rings.
+bool is_calm(const path_input& input, const network_findings& findings,
+             const link_monitor::answer& corosync) {
+    const auto is_sound = [&](const auto& each) {
+        const network_finding& found = each.second;
+        return !found.path.link ||
+               ((links_up(corosync, found.path.node_id) & bit_of(*found.path.link)) != 0 &&
+                !found.verdict.is_silent() && found.verdict.answered >= network_judge::steady);
+    };
+    const auto is_whole = [](const peer_sight& peer) {
+        return peer.answering != 0 && peer.is_ring_sound;
+    };
+    return input.has_corosync && !input.is_drill && corosync.members.size() > input.peers.size() &&
+           std::ranges::all_of(input.peers, is_whole) && std::ranges::all_of(findings, is_sound);
 }
 
 closing_cause cause_in(const daemon::network_record& record) noexcept {
@@ -283,8 +300,10 @@ peer_states path_core::decide(path_reading reading, const stepper& step) {
     const path_decision& decision = outcome_.decision = step(policy_, config_.rules, input, now_);
     outcome_.note = decision.view ? encode(*decision.view) : node_note();
     outcome_.outlook = {decision.blamed.is_cut_off, nodes_on_ring(input, decision, config_.rules)};
+    const unsigned period =
+        is_calm(input, reading.findings, corosync_) ? steps_per_calm_query : steps_per_query;
     outcome_.asks_corosync =
-        steps_++ % (corosync_.is_refused ? steps_per_refused_query : steps_per_query) == 0;
+        steps_++ % (corosync_.is_refused ? steps_per_refused_query : period) == 0;
     outcome_.is_blind = blind_for_ == steps_until_blind && decision.needs_evidence;
     outcome_.lacks_subnet = uncarried_for_ == steps_until_uncarried;
     has_services_ = std::ranges::count(reading.own.networks, net::client_sign::certain,
