@@ -113,6 +113,10 @@ void path_service::take_relayed(std::vector<control::relayed_port_status> ports)
     relayed_ = std::move(ports);
 }
 
+void path_service::read_probes() {
+    boost::asio::post(loop_, [this] { watch_.read(); });
+}
+
 void path_service::step() {
     const nanoseconds now(system_clock().now_ns());
     read_rings();

@@ -51,6 +51,9 @@ class path_service {
     void take_carried(std::set<net::ip_address> addresses);
     void take_relayed(std::vector<control::relayed_port_status> ports);
 
+    // The probes are read once a step. Call this when one has been injected, which must not wait.
+    void read_probes();
+
     // These are at most one step old.
     control::paths_status report() const;
     // The other members that the relay may use.

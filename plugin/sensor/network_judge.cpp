@@ -32,7 +32,23 @@ std::uint64_t network_judge::begin_round(const surroundings& now) {
     if (round_ >= dropped_until_) {
         verdict_.dropped_bytes = 0;
     }
+    size_test_ = choose_size_test();
+    padded_ <<= 1;
+    padded_[0] = size_test_ == size_test::padded;
     return round_;
+}
+
+// A padded probe costs no packet, but its loss does not tell the reason. Separate ones do.
+size_test network_judge::choose_size_test() const noexcept {
+    if (now_.large_bytes == 0) {
+        return size_test::none;
+    }
+    if (is_size_proven()) {
+        return round_ % padded_every == 0 ? size_test::padded : size_test::none;
+    }
+    const bool is_open =
+        verdict_.is_proven && !verdict_.is_lost() && small_only_ < size_certain_after;
+    return is_open || round_ % 2 == 0 ? size_test::separate : size_test::none;
 }
 
 // Silence alone is no fault: knet finds a dead link itself, and a firewall may drop only the
@@ -68,11 +84,18 @@ void network_judge::take(const probe_reply& reply) {
     }
     if (!reply.is_large) {
         take_small(reply);
-    } else {
-        proven_bytes_ = now_.large_bytes;
-        small_only_ = verdict_.dropped_bytes = 0;
+    }
+    const std::uint64_t age = round_ - reply.round;
+    if (reply.is_large || (age < padded_.size() && padded_[age])) {
+        take_large();
     }
     answered = reply.round;
+}
+
+void network_judge::take_large() {
+    proven_bytes_ = now_.large_bytes;
+    small_only_ = verdict_.dropped_bytes = 0;
+    is_size_in_doubt_ = false;
 }
 
 void network_judge::take_small(const probe_reply& reply) {
@@ -87,8 +110,10 @@ void network_judge::take_small(const probe_reply& reply) {
             *least = reply.round_trip;
         }
     }
+    is_size_in_doubt_ |= lost != 0;
+    small_only_ =
+        lost == 0 && !is_size_proven() ? std::min(small_only_ + 1, size_certain_after) : 0;
     // knet has adapted to a limit that was always there.
-    small_only_ = lost == 0 ? std::min(small_only_ + 1, size_certain_after) : 0;
     if (small_only_ == size_certain_after && now_.large_bytes != 0 &&
         now_.large_bytes <= proven_bytes_) {
         verdict_.dropped_bytes = now_.large_bytes;

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <array>
+#include <bitset>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -28,6 +29,9 @@ struct network_verdict {
     // The size of the large probes while only small ones pass; or 0.
     std::uint32_t dropped_bytes = 0;
 
+    // An answer waits for the other node's step, so on a sound network too, it can miss one of
+    // ours.
+    bool is_silent() const noexcept { return missed > 2; }
     bool is_lost() const noexcept;
     // Whether more than this share is lost now. From a third on, TCP makes almost no progress.
     bool is_lossy(double share = 1.0 / 3) const noexcept;
@@ -40,6 +44,9 @@ struct probe_reply {
     std::uint32_t life = 0;                  // of the answering diskhbd; 0 if it does not say
 };
 
+// How a round tests large packets: by filling its probe up, or by a second probe.
+enum class size_test { none, padded, separate };
+
 class network_judge {
   public:
     static constexpr std::chrono::milliseconds probe_interval{100};
@@ -47,7 +54,8 @@ class network_judge {
     static constexpr unsigned lost_after = 7;
     static constexpr unsigned loss_window = 200;
     static constexpr unsigned steady = 32;              // replies in a row that end a loss
-    static constexpr unsigned size_certain_after = 20;  // too long a run for random loss
+    static constexpr unsigned size_certain_after = 15;  // too long a run for random loss
+    static constexpr unsigned padded_every = 5;
     static constexpr unsigned flap_window = 300;
     static constexpr unsigned forget_after = fault_term::forget_after;
 
@@ -56,17 +64,22 @@ class network_judge {
         std::uint32_t large_bytes = 0;  // of the next large probe
     };
 
-    // Begins the next round: a small probe, and in every second round a large one. Returns its
-    // number, which begins at 1. Must be called every probe_interval.
+    // Begins the next round: a probe, and what size_test_due() then says. Returns its number,
+    // which begins at 1. Must be called every probe_interval.
     std::uint64_t begin_round(const surroundings& now);
-    static constexpr bool has_large_probe(std::uint64_t round) noexcept { return round % 2 == 0; }
+    size_test size_test_due() const noexcept { return size_test_; }
     // Ignores a reply that is repeated, overtaken, or for a round that has not begun.
     void take(const probe_reply& reply);
 
     const network_verdict& verdict() const noexcept { return verdict_; }
 
   private:
+    bool is_size_proven() const noexcept {
+        return !is_size_in_doubt_ && now_.large_bytes <= proven_bytes_;
+    }
+    size_test choose_size_test() const noexcept;
     void follow_silence();
+    void take_large();
     void take_small(const probe_reply& reply);
     void count_gap(std::uint64_t lost);
 
@@ -81,6 +94,9 @@ class network_judge {
     std::array<std::uint64_t, 2> answered_{};  // the last round with a small, and a large reply
     std::uint32_t life_ = 0;
     std::deque<gap> gaps_;
+    size_test size_test_ = size_test::none;
+    std::bitset<64> padded_;         // bit 0 is this round
+    bool is_size_in_doubt_ = false;  // a probe has been lost since the last large reply
     std::uint32_t proven_bytes_ = 0;
     unsigned small_only_ = 0;  // small replies in a row since the last large one
     std::uint64_t dropped_until_ = 0;

@@ -5,7 +5,6 @@
 
 #include <functional>
 #include <map>
-#include <memory>
 
 #include "plugin/sensor/probe_socket.hpp"
 
@@ -17,13 +16,12 @@ class network_watch {
     using firewall_listener = std::function<void(const peer_probe&)>;
 
     network_watch(boost::asio::io_context& loop, firewall_listener on_firewall_test);
-    ~network_watch();
-    network_watch(const network_watch&) = delete;
-    network_watch& operator=(const network_watch&) = delete;
 
     // Addresses that remain keep their state. `tests_size`: send large probes too.
     void set_paths(const std::vector<peer_path>& paths, std::uint16_t port, bool tests_size);
-    // Call every network_judge::probe_interval.
+    // Takes what has arrived.
+    void read();
+    // Reads, answers and probes. Call every network_judge::probe_interval.
     void probe(const std::function<bool(const peer_path&)>& is_down_for_knet);
     // Leaves out candidates that have never answered.
     network_findings findings() const;
@@ -31,13 +29,13 @@ class network_watch {
 
   private:
     void open_sockets();
-    void take(const probe_arrival& arrival);
+    void take(const probe_datagram& datagram, std::chrono::nanoseconds waited);
 
     boost::asio::io_context& loop_;
     const firewall_listener on_firewall_test_;
     std::uint16_t port_ = 0;
     probe_rounds rounds_;
-    std::map<net::ip_address, std::shared_ptr<probe_socket>> sockets_;  // by our address
+    std::map<net::ip_address, probe_socket> sockets_;  // by our address
     std::map<net::ip_address, std::string> socket_errors_;
 };
 

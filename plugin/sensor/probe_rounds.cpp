@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/sensor/probe_rounds.hpp"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -52,7 +53,7 @@ bool probe_rounds::is_due(const watched& each, bool is_node_in_doubt) const noex
 
 bool probe_rounds::is_upkeep() const noexcept { return rounds_ % upkeep_rounds == 0; }
 
-std::vector<probe_rounds::order> probe_rounds::begin_round(const lookups& host) {
+void probe_rounds::begin_round(const surroundings& host) {
     const bool looks_up_sizes = is_upkeep();
     ++rounds_;
     std::set<std::uint32_t> doubted;
@@ -61,10 +62,9 @@ std::vector<probe_rounds::order> probe_rounds::begin_round(const lookups& host) 
             doubted.insert(each.path.node_id);
         }
     }
-    std::vector<order> orders;
-    orders.reserve(paths_.size());
     for (auto& [address, each] : paths_) {
         if (!is_due(each, doubted.contains(each.path.node_id))) {
+            answer(each, false, host);
             continue;
         }
         each.is_invited = false;
@@ -74,22 +74,47 @@ std::vector<probe_rounds::order> probe_rounds::begin_round(const lookups& host) 
                     ? host.datagram_bytes_most(each.path)
                     : 0;
         }
-        each.round = each.judge.begin_round({host.is_down_for_knet(each.path), each.large_bytes});
-        order next{{false, each.path.source, address, each.first_token + 2 * each.round}};
-        if (each.large_bytes != 0 && network_judge::has_large_probe(each.round)) {
-            next.large = {false, each.path.source, address, next.small.token + 1};
-            next.large_bytes = each.large_bytes;
-        }
-        orders.push_back(next);
+        probe(each, host);
     }
-    return orders;
 }
 
-void probe_rounds::take_dispatch(const order& sent, const dispatch& how) {
-    watched& each = paths_.at(sent.small.target);
-    each.sent_at[each.round % rounds_timed] = how.at;
-    each.is_unroutable = how.is_unroutable;
-    if (how.is_too_large) {
+// Returns the answers that the next probe carries: the latest, since the judge takes them in order.
+std::array<probe_answer, 2> probe_rounds::answer(watched& each, bool has_probe,
+                                                 const surroundings& host) const {
+    std::array<probe_answer, 2> riding{};
+    std::size_t count = 0;
+    std::size_t left = each.owed.size();
+    for (const owed_answer& owed : each.owed) {
+        const auto held = std::clamp<time>(host.now() - owed.arrived_at, {}, std::chrono::hours(1));
+        const auto held_us = static_cast<std::uint32_t>(held / std::chrono::microseconds(1));
+        if (left-- <= riding.size() && has_probe && owed.may_ride) {
+            riding.at(count++) = {owed.token, held_us};
+        } else {
+            const peer_probe reply{true, each.path.address, each.path.source, owed.token};
+            host.send(each.path, {reply, held_us, life_}, 0);
+        }
+    }
+    each.owed.clear();
+    return riding;
+}
+
+void probe_rounds::probe(watched& each, const surroundings& host) const {
+    const peer_path& path = each.path;
+    each.round = each.judge.begin_round({host.is_down_for_knet(path), each.large_bytes});
+    const std::uint64_t token = each.first_token + 2 * each.round;
+    const size_test test = each.judge.size_test_due();
+    const probe_datagram small{
+        {false, path.source, path.address, token}, 0, life_, answer(each, true, host)};
+    each.sent_at[each.round % rounds_timed] = host.now();
+    dispatch how = host.send(path, small, test == size_test::padded ? each.large_bytes : 0);
+    each.is_unroutable = how == dispatch::unroutable;
+    if (test == size_test::separate) {
+        how = host.send(path, {{false, path.source, path.address, token + 1}, 0, life_},
+                        each.large_bytes);
+    } else if (how == dispatch::too_large) {
+        host.send(path, small, 0);
+    }
+    if (how == dispatch::too_large) {
         each.large_bytes = 0;  // our own MTU was lowered, and knet is told that too
     }
 }
@@ -112,24 +137,31 @@ bool probe_rounds::knows(const peer_probe& probe) const {
            found->second.path.source == (probe.is_reply ? probe.source : probe.target);
 }
 
-std::optional<probe_arrival> probe_rounds::take(const probe_arrival& arrival, time now) {
-    const peer_probe& probe = arrival.probe;
+void probe_rounds::take(const probe_datagram& datagram, time arrived_at) {
+    const peer_probe& probe = datagram.probe;
     watched& each = paths_.at(probe.is_reply ? probe.target : probe.source);
-    if (!probe.is_reply) {
-        // Not at each probe, or two nodes whose replies are dropped would never slow down.
-        each.is_invited = each.round < candidate_eager_probes;
-        const auto held = std::chrono::duration_cast<std::chrono::microseconds>(arrival.waited);
-        return probe_arrival{{true, probe.source, probe.target, probe.token},
-                             {static_cast<std::uint32_t>(held.count()), life_}};
+    if (probe.is_reply) {
+        return take_answer(each, {probe.token, datagram.held_us}, datagram.life, arrived_at);
     }
-    const std::uint64_t number = probe.token - each.first_token;
-    probe_reply reply{number / 2, number % 2 != 0, {}, arrival.trailer.life};
+    // Not at each probe, or two nodes whose replies are dropped would never slow down.
+    each.is_invited = each.round < candidate_eager_probes;
+    each.owed.push_back({probe.token, arrived_at, datagram.life != 0});
+    for (const probe_answer& riding : datagram.answers) {
+        if (riding.token != 0) {
+            take_answer(each, riding, datagram.life, arrived_at);
+        }
+    }
+}
+
+void probe_rounds::take_answer(watched& each, const probe_answer& answer, std::uint32_t life,
+                               time arrived_at) {
+    const std::uint64_t number = answer.token - each.first_token;
+    probe_reply reply{number / 2, number % 2 != 0, {}, life};
     if (each.round - reply.round < rounds_timed) {
-        reply.round_trip = now - each.sent_at[reply.round % rounds_timed] - arrival.waited -
-                           std::chrono::microseconds(arrival.trailer.held_us);
+        reply.round_trip = arrived_at - each.sent_at[reply.round % rounds_timed] -
+                           std::chrono::microseconds(answer.held_us);
     }
     each.judge.take(reply);
-    return std::nullopt;
 }
 
 }  // namespace diskhb::ringd

@@ -7,7 +7,7 @@
 #include <map>
 
 #include "plugin/sensor/flow_judge.hpp"
-#include "plugin/sensor/peer_probe.hpp"
+#include "plugin/sensor/probe_datagram.hpp"
 #include "plugin/traffic/keys/peer_config.hpp"
 
 namespace diskhb::ringd {
@@ -26,36 +26,18 @@ struct network_finding {
 };
 using network_findings = std::map<net::ip_address, network_finding>;  // by the peer's address
 
-// What follows a probe in a datagram: two numbers of 4 bytes, little-endian, then zeros. Zero in
-// probes.
-struct probe_trailer {
-    std::uint32_t held_us = 0;  // from the arrival of the probe until its reply was sent
-    std::uint32_t life = 0;     // differs after each start of the answering diskhbd
-};
-
-struct probe_arrival {
-    peer_probe probe;
-    probe_trailer trailer;
-    std::chrono::nanoseconds waited{0};  // in the socket
-};
-
 class probe_rounds {
   public:
     using time = std::chrono::nanoseconds;
 
-    struct order {
-        peer_probe small;
-        std::optional<peer_probe> large{};
-        std::uint32_t large_bytes = 0;
-    };
-    struct dispatch {
-        time at{0};
-        bool is_unroutable = false;
-        bool is_too_large = false;  // for our own MTU
-    };
-    struct lookups {
+    enum class dispatch { sent, unroutable, too_large };  // the last: for our own MTU
+    struct surroundings {
         std::function<bool(const peer_path&)> is_down_for_knet;
         std::function<std::uint32_t(const peer_path&)> datagram_bytes_most;
+        std::function<time()> now;
+        // From the path's source to its address, filled up to `least_bytes`.
+        std::function<dispatch(const peer_path&, const probe_datagram&, std::uint32_t least_bytes)>
+            send;
     };
 
     // `random` gives the first tokens, and the number of this life.
@@ -65,14 +47,14 @@ class probe_rounds {
     void set_paths(const std::vector<peer_path>& paths, bool tests_size);
     // Whether the next round looks up sizes. That is once a second.
     bool is_upkeep() const noexcept;
-    // Call every network_judge::probe_interval, and then take_dispatch() for each order.
-    std::vector<order> begin_round(const lookups& host);
-    void take_dispatch(const order& sent, const dispatch& how);
+    // Sends the probes that are due, and answers all that have arrived. Call every
+    // network_judge::probe_interval, after take() has got what waits in the sockets.
+    void begin_round(const surroundings& host);
 
     // Whether the datagram is between the two addresses of a path.
     bool knows(const peer_probe& probe) const;
-    // Returns the reply, if one is due. REQUIRES: knows(arrival.probe).
-    std::optional<probe_arrival> take(const probe_arrival& arrival, time now);
+    // REQUIRES: knows(datagram.probe).
+    void take(const probe_datagram& datagram, time arrived_at);
 
     // Leaves out candidates that have never answered.
     network_findings findings() const;
@@ -83,6 +65,11 @@ class probe_rounds {
     // Replies to older probes are too late to time.
     static constexpr std::size_t rounds_timed = 64;
 
+    struct owed_answer {
+        std::uint64_t token = 0;
+        time arrived_at{0};
+        bool may_ride = false;  // in a probe of ours
+    };
     struct watched {
         peer_path path;
         network_judge judge{};
@@ -93,9 +80,15 @@ class probe_rounds {
         bool is_unroutable = false;
         bool may_rest = false;
         bool is_invited = false;  // a probe of the other node has arrived
+        std::vector<owed_answer> owed{};
     };
 
     bool is_due(const watched& each, bool is_node_in_doubt) const noexcept;
+    std::array<probe_answer, 2> answer(watched& each, bool has_probe,
+                                       const surroundings& host) const;
+    void probe(watched& each, const surroundings& host) const;
+    static void take_answer(watched& each, const probe_answer& answer, std::uint32_t life,
+                            time arrived_at);
 
     std::function<std::uint64_t()> random_;
     std::uint32_t life_;

@@ -6,9 +6,7 @@
 
 #include <algorithm>
 #include <cstring>
-#include <vector>
 
-#include "base/bytes.hpp"
 #include "plugin/net/endpoint.hpp"
 
 namespace diskhb::ringd {
@@ -19,7 +17,7 @@ using boost::asio::ip::udp;
 
 constexpr int jumbo_bytes = 9000;
 // A flood of datagrams must not keep the loop from its timers.
-constexpr unsigned reads_in_a_row = 64;
+constexpr unsigned reads_in_a_row = 4096;
 
 void set_option(int fd, int level, int name, int value) {
     (void)setsockopt(fd, level, name, &value, sizeof value);
@@ -42,15 +40,17 @@ std::chrono::nanoseconds waited_in_socket(msghdr& message) {
 }  // namespace
 
 boost::system::error_code probe_socket::open() {
-    if (socket_.is_open()) {
+    if (socket_) {
         return {};
     }
-    if (const auto error = net::bind_freely(socket_, {net::to_asio(own_), port_})) {
+    udp::socket made(loop_);
+    if (const auto error = net::bind_freely(made, {net::to_asio(own_), port_})) {
         return error;
     }
+    socket_ = owned_fd(made.release());  // or each arrival would wake the loop
     // Probes to dead nodes wait for ARP, and must not fill the buffer for the others. Those to a
     // node that stalls must not be lost.
-    const int fd = socket_.native_handle();
+    const int fd = socket_.get();
     set_option(fd, SOL_SOCKET, SO_SNDBUFFORCE, 4 << 20);
     set_option(fd, SOL_SOCKET, SO_RCVBUFFORCE, 4 << 20);
     set_option(fd, SOL_SOCKET, SO_TIMESTAMPNS, 1);
@@ -62,32 +62,26 @@ boost::system::error_code probe_socket::open() {
         set_option(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_PROBE);
     }
     set_option(fd, SOL_SOCKET, SO_PRIORITY, TC_PRIO_INTERACTIVE);
-    wait();
     return {};
-}
-
-void probe_socket::close() {
-    boost::system::error_code ignored;
-    (void)socket_.close(ignored);
 }
 
 udp::endpoint probe_socket::other_end(const peer_probe& probe) const {
     return {net::to_asio(probe.source == own_ ? probe.target : probe.source), port_};
 }
 
-boost::system::error_code probe_socket::send(const peer_probe& probe, const probe_trailer& trailer,
-                                             std::size_t bytes) {
-    std::vector<std::byte> datagram(std::max(bytes, probe_datagram_bytes));
-    store_bytes(datagram, 0, encode(probe));
-    store(datagram, peer_probe_bytes, trailer.held_us);
-    store(datagram, peer_probe_bytes + 4, trailer.life);
-    boost::system::error_code error;
-    socket_.send_to(boost::asio::buffer(datagram, bytes), other_end(probe), 0, error);
-    return error;
+probe_rounds::dispatch probe_socket::send(const probe_datagram& datagram, std::size_t least_bytes) {
+    using enum probe_rounds::dispatch;
+    const auto bytes = encode(datagram, least_bytes);
+    const udp::endpoint to = other_end(datagram.probe);
+    if (sendto(socket_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT, to.data(),
+               static_cast<socklen_t>(to.size())) >= 0) {
+        return sent;
+    }
+    return errno == ENETUNREACH ? unroutable : errno == EMSGSIZE ? too_large : sent;
 }
 
 std::uint32_t probe_socket::datagram_bytes_most(const net::ip_address& to) {
-    udp::socket asking(socket_.get_executor());
+    udp::socket asking(loop_);
     auto error = net::bind_freely(asking, {net::to_asio(own_), 0});
     if (!error) {
         (void)asking.connect({net::to_asio(to), port_}, error);
@@ -102,20 +96,13 @@ std::uint32_t probe_socket::datagram_bytes_most(const net::ip_address& to) {
     return static_cast<std::uint32_t>(std::clamp(mtu, 576, jumbo_bytes) - (is_v4 ? 28 : 48));
 }
 
-void probe_socket::wait() {
-    socket_.async_wait(udp::socket::wait_read,
-                       [this, self = shared_from_this()](const boost::system::error_code&) {
-                           for (unsigned count = 0;
-                                count < reads_in_a_row && socket_.is_open() && receive(); ++count) {
-                           }
-                           if (socket_.is_open()) {
-                               wait();
-                           }
-                       });
+void probe_socket::read(const listener& on_probe) {
+    for (unsigned count = 0; count < reads_in_a_row && receive(on_probe); ++count) {
+    }
 }
 
-bool probe_socket::receive() {
-    std::array<std::byte, probe_datagram_bytes> buffer{};
+bool probe_socket::receive(const listener& on_probe) {
+    std::array<std::byte, probe_datagram::probe_bytes> buffer{};
     alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(timespec))> control{};
     udp::endpoint sender;
     iovec piece{buffer.data(), buffer.size()};
@@ -126,20 +113,19 @@ bool probe_socket::receive() {
     message.msg_iovlen = 1;
     message.msg_control = control.data();
     message.msg_controllen = control.size();
-    const ssize_t size = recvmsg(socket_.native_handle(), &message, MSG_DONTWAIT);
+    const ssize_t size = recvmsg(socket_.get(), &message, MSG_DONTWAIT);
     if (size < 0) {
         return false;
     }
-    const auto probe = parse_peer_probe(std::span(buffer).first(static_cast<std::size_t>(size)));
-    if (!probe || (probe->is_reply ? probe->source : probe->target) != own_) {
+    const auto datagram =
+        parse_probe_datagram(std::span(buffer).first(static_cast<std::size_t>(size)));
+    if (!datagram) {
         return true;
     }
-    // Only a firewall test has no trailer. A reply to a shorter probe would amplify it.
-    if (probe->tests_firewalls() || (size == std::ssize(buffer) && sender == other_end(*probe))) {
-        on_probe_({*probe,
-                   {load<std::uint32_t>(buffer, peer_probe_bytes),
-                    load<std::uint32_t>(buffer, peer_probe_bytes + 4)},
-                   waited_in_socket(message)});
+    const peer_probe& probe = datagram->probe;
+    if ((probe.is_reply ? probe.source : probe.target) == own_ &&
+        (probe.tests_firewalls() || sender == other_end(probe))) {
+        on_probe(*datagram, waited_in_socket(message));
     }
     return true;
 }

@@ -95,7 +95,7 @@ add_fuzz_targets(packet_parsers EDITS 200000
     PARSERS plugin/net/icmp_echo.cpp plugin/net/ip_address.cpp plugin/net/ip_prefix.cpp plugin/net/packet.cpp
         plugin/net/udp_packet.cpp plugin/traffic/keys/route_config.cpp plugin/notes/path_view.cpp
         plugin/sensor/peer_probe.cpp plugin/traffic/peers/floating_claims.cpp plugin/traffic/peer_table.cpp
-        plugin/traffic/peers/subnet_list.cpp
+        plugin/sensor/probe_datagram.cpp plugin/traffic/peers/subnet_list.cpp
         plugin/traffic/route_table.cpp plugin/net/neighbour_packet.cpp plugin/net/offload.cpp
         plugin/traffic/relay/relay_message.cpp)
 

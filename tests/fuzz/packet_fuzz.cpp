@@ -14,7 +14,7 @@
 #include "plugin/net/offload.hpp"
 #include "plugin/net/udp_packet.hpp"
 #include "plugin/notes/path_view.hpp"
-#include "plugin/sensor/peer_probe.hpp"
+#include "plugin/sensor/probe_datagram.hpp"
 #include "plugin/traffic/merged_datagram.hpp"
 #include "plugin/traffic/peers/floating_claims.hpp"
 #include "plugin/traffic/peers/subnet_list.hpp"
@@ -397,6 +397,10 @@ void test(input bytes) {
         require(ringd::parse_peer_probe(ringd::encode(*probe)) == probe,
                 "a probe survives being written");
         check_claim(bytes.subspan(ringd::peer_probe_bytes), probe->source.family);
+    }
+    if (const auto datagram = ringd::parse_probe_datagram(bytes)) {
+        require(ringd::parse_probe_datagram(ringd::encode(*datagram, 0)) == datagram,
+                "a probe's datagram survives being written");
     }
     if (const auto list = ringd::parse_subnet_list(bytes)) {
         require(!ringd::parse_peer_probe(bytes), "an older diskhbd takes no list for a probe");

@@ -144,7 +144,7 @@ void peer_carrier::follow_subnets(const carrier_input& input, actions& todo) {
     for (const auto& [address, state] : paths_) {
         const peer_path& path = state.path;
         // Where no probe has ever passed, Corosync's link tells.
-        if (path.link && beating_.contains(path.node_id) && state.found.verdict.missed > 1 &&
+        if (path.link && beating_.contains(path.node_id) && state.found.verdict.is_silent() &&
             (!state.policy.is_overruled() ||
              view_of(path.node_id, path.link, input.seen.peers->corosync.links) != link_view::up)) {
             doubted_.insert(path.node_id);

@@ -252,6 +252,7 @@ void peer_service::on_ring_probe(std::uint32_t from, std::span<const std::byte> 
     if (todo.injects) {
         ring_.inject(net::make_udp_packet(todo.path->address, todo.path->source, config_.peers.port,
                                           encode(*probe)));
+        choice_.read_probes();
     } else if (todo.reply) {
         send_over_ring(*todo.path, *todo.reply);
     }

@@ -23,9 +23,11 @@ class judged_network : public testing::Test {
         const network_fault before = fault();
         for (; duration > 0ms; duration -= network_judge::probe_interval) {
             const std::uint64_t round = judge_.begin_round({is_down_for_knet_, mtu_});
+            const ringd::size_test test = judge_.size_test_due();
             for (const bool is_large : {false, true}) {
-                const bool is_sent = !is_large || network_judge::has_large_probe(round);
-                if (is_sent && !random_.chance(loss_) && (!is_large || mtu_ <= limit_)) {
+                const bool is_sent = !is_large || test == ringd::size_test::separate;
+                const bool fits = mtu_ <= limit_ || (!is_large && test != ringd::size_test::padded);
+                if (is_sent && !random_.chance(loss_) && fits) {
                     waiting_.push_back({round, is_large, round_trip_, life_});
                 }
             }

@@ -113,21 +113,13 @@ void simulated_daemon::step() {
 void simulated_daemon::step_paths() {
     paths_.look(corosync_, around_.services.is_online(node_), now());
     ringd::path_reading reading{.findings = {}, .own = *seen_.own, .own_age = tick};
-    const auto orders = probes_.begin_round(
+    probes_.begin_round(
         {[this](const ringd::peer_path& path) { return paths_.is_down_for_knet(path); },
-         [](const ringd::peer_path&) { return datagram_bytes; }});
-    for (const auto& each : orders) {
-        const unsigned network = address_plan::place_of(each.small.source).network;
-        probes_.take_dispatch(each, {now(), !around_.wires.has_address(node_, network)});
-    }
-    // No reply is that quick.
+         [](const ringd::peer_path&) { return datagram_bytes; }, [this] { return now(); },
+         [this](const ringd::peer_path& path, const auto& datagram, std::uint32_t) {
+             return send_probe(path, datagram);
+         }});
     reading.findings = probes_.findings();
-    for (const auto& each : orders) {
-        send_probe(each.small);
-        if (each.large) {
-            send_probe(*each.large);
-        }
-    }
     review_flows(reading.findings);
     reading.has_tap = true;
     reading.has_uncarried_subnet = has_uncarried_subnet_;
@@ -184,18 +176,19 @@ void simulated_daemon::ask_corosync() {
     }
 }
 
-void simulated_daemon::send_probe(const ringd::peer_probe& probe) {
-    const auto [network, to] = address_plan::place_of(probe.target);
-    const auto serial = static_cast<unsigned>(probe.token % 2 * 2);
+// The other node reads its socket only in its step, and so makes no use of it before.
+ringd::probe_rounds::dispatch simulated_daemon::send_probe(const ringd::peer_path& path,
+                                                           const ringd::probe_datagram& datagram) {
+    using enum ringd::probe_rounds::dispatch;
+    const auto [network, to] = address_plan::place_of(path.address);
+    const ringd::peer_probe& probe = datagram.probe;
+    const auto serial = static_cast<unsigned>(probe.token % 2 * 2 + (probe.is_reply ? 1 : 0));
     simulated_daemon* const other = running(to);
-    if (other == nullptr || !around_.wires.passes(node_, to, network, packet::probe, serial) ||
-        !other->probes_.knows(probe)) {
-        return;
+    if (other != nullptr && around_.wires.passes(node_, to, network, packet::probe, serial) &&
+        other->probes_.knows(probe)) {
+        other->probes_.take(datagram, now() + round_trip / 2);
     }
-    const auto reply = other->probes_.take({probe, {}}, now());
-    if (reply && around_.wires.passes(to, node_, network, packet::probe, serial + 1)) {
-        probes_.take(*reply, now() + round_trip);
-    }
+    return around_.wires.has_address(node_, network) ? sent : unroutable;
 }
 
 void simulated_daemon::review_flows(ringd::network_findings& findings) {

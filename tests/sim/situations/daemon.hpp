@@ -92,7 +92,8 @@ class simulated_daemon {
 
     void step_paths();
     void ask_corosync();
-    void send_probe(const ringd::peer_probe& probe);
+    ringd::probe_rounds::dispatch send_probe(const ringd::peer_path& path,
+                                             const ringd::probe_datagram& datagram);
     void review_flows(ringd::network_findings& findings);
     void tell_reasons();
 
