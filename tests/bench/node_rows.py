@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What the README's set-up costs an idle node with Pacemaker: all processes, and all packets."""
+"""What the README's set-up costs an idle node: all processes, and all packets. And what a lost node costs the others."""
 import collections
 import contextlib
 import os
@@ -7,10 +7,18 @@ import pathlib
 import re
 import time
 
+import cost
 import report
+from installed import DefaultLab
+from load_rows import MTU_DISCOVERY_S
+from meter import Meter
+from sandbox import wait_until
 from service_lab import ServiceLab
 
 STAND_IN = "systemctl supervise"  # polls where systemd would not
+# By the number of nodes: the most that diskhb may add to a node, and the most requests to the volume.
+GOALS = {2: {"wakes": 70}, 16: {"packets": 160, "percent": 1, "requests": 320}}
+PAUSE_S = 0.3
 
 
 def _totals(lab):
@@ -62,3 +70,65 @@ def node(options, raw):
                           note=_added(raw, "percent", "{:.2f}"))
     yield report.compared("  wake-ups", "file", *([sum(each["wakes"].values())] for each in sides), "{:.0f}/s", note=_added(raw, "wakes", "{:.0f}"))
     yield report.compared("  packets sent on the network", "file", *([each["packets"]] for each in sides), "{:.0f}/s")
+
+
+def _at_most(what, ours, control, shown, most, note=""):
+    """The goal is for the difference."""
+    return report.row(what, "file", shown.format(ours), shown.format(control), [ours / control] if control else [],
+                      f"<= {most} more" if most else "", ours - control <= most if most else None, note)
+
+
+def sizes(options, raw):
+    """Idle clusters of 2 and 16 nodes without Pacemaker, before and after the set-up."""
+    seconds = MTU_DISCOVERY_S * (1 if options.quick else 4)
+    for count in options.nodes or GOALS:
+        found, goals = raw.setdefault(str(count), {}), GOALS.get(count, {})
+        with DefaultLab("bench_sizes", nodes=count, volume="file") as lab:
+            lab.checks_json = False
+            control = found["control"] = _idle(lab, 10 if options.quick else seconds)
+            lab.set_up(say=lambda _: None)
+            wait_until(lambda lab=lab: all(each.ring_status()["slow_polling"] for each in lab.nodes), 120, "a spare ring", 1)
+            ours = found["diskhb"] = _idle(lab, seconds)
+            rates = found["rates"] = cost.rates(lab.nodes, lambda: time.sleep(seconds))
+        yield _at_most(f"idle node of {count}: packets sent", ours["packets"], control["packets"], "{:.0f}/s", goals.get("packets"))
+        for key, what, shown, each in (("percent", "  share of a CPU", "{:.2f} %", "{:.2f}"), ("wakes", "  wake-ups", "{:.0f}/s", "{:.0f}")):
+            yield _at_most(what, sum(ours[key].values()), sum(control[key].values()), shown, goals.get(key), _added(found, key, each))
+        yield _at_most("  requests of all nodes to the volume", count * (rates["reads"] + rates["writes"]), 0, "{:.0f}/s", goals.get("requests"),
+                       f"a node: {rates['reads']:.1f} reads/s and {rates['writes']:.1f} writes/s")
+
+
+def _failed_sends(nodes):
+    return sum(value for each in nodes for key, value in each.cmap("stats.knet.", "stats").items() if key.endswith("link0.tx_data_errors"))
+
+
+def _beside_lost_node(lab, seconds):
+    """What the others suffer once the cluster has settled without the first node's cable."""
+    others = lab.nodes[1:]
+    lab.cut("n1")
+    wait_until(lambda: not any(each.cmap("stats.knet.node1.link0.connected", "stats").popitem()[1] for each in others), 60, "the link to go down", 1)
+    time.sleep(float(others[0].cmap("runtime.config.totem.token")["runtime.config.totem.token"]) / 1000 * 3)
+    meter = Meter(lab, rate=10, nodes=others)
+    failed, began = _failed_sends(others), time.monotonic()
+    meter.run_until(began + seconds)
+    pauses = [end - begin for begin, end in meter.pauses(others[0], began, began + seconds)]
+    found = {"longest_s": meter.longest_s(others[0], began, began + seconds), "pauses": sum(each > PAUSE_S for each in pauses),
+             "failed": _failed_sends(others) - failed}
+    meter.stream.stop()
+    return found
+
+
+def lost_node(options, raw):
+    """One cable of 16 is out, and each other node sends 10 messages a second. With --quick, ARP gives up ten times as often."""
+    seconds, count = 60 if options.quick else 600, (options.nodes or [16])[0]
+    for side in ("control", "diskhb")[bool(options.release_root):]:
+        with DefaultLab("bench_lost", nodes=count, volume="file") as lab:
+            lab.checks_json = False
+            if side == "diskhb":
+                lab.set_up(say=lambda _: None)
+            for each in lab.nodes if options.quick else ():
+                each.run(["sysctl", "-qw", "net.ipv4.neigh.eth0.retrans_time_ms=100"])
+            raw[side] = _beside_lost_node(lab, seconds)
+    for key, what, shown, most in (("longest_s", f"a cable of {count} is out: longest pause", "{:.2f} s", PAUSE_S),
+                                   ("pauses", f"  pauses above {PAUSE_S} s", "{}", 0), ("failed", "  failed sends of knet", "{}", 0)):
+        yield report.row(what, "file", shown.format(raw["diskhb"][key]), shown.format(raw["control"][key]) if "control" in raw else "", [],
+                         f"<= {most}", raw["diskhb"][key] <= most)

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A service on a node whose cable is pulled, against the volume that carries it. Each request to the volume has 1 ms of delay."""
+import functools
 import json
 import subprocess
 import sys
@@ -57,11 +58,12 @@ def _volume_mb_per_s(lab):
     return count * 2**20 / 1e6 / (time.monotonic() - began)
 
 
-def _stream_mb_per_s(lab, address, seconds, *words):
+def _stream_mb_per_s(lab, address, seconds, retransmits, *words):
     time.sleep(0.3)  # the server refuses a client until it has closed the last one's connections
     said = json.loads(output(lab.first, "iperf3", "--json", "--time", str(seconds), "--client", address, *words))
     if "error" in said:
         raise LabError(f"iperf3 to {address}: {said['error']}")
+    retransmits.append(said["end"]["sum_sent"]["retransmits"])
     return said["end"]["sum_received"]["bits_per_second"] / 8e6
 
 
@@ -70,7 +72,8 @@ def _with_requests(lab, turns, measure):
     found = []
     rates = cost.rates(lab.nodes, lambda: found.extend(measure() for _ in range(turns)))
     return found, (f"a node: {rates['table_reads']:.0f} + {rates['ring_reads']:.0f} reads/s and {rates['table_writes']:.0f} + "
-                   f"{rates['ring_writes']:.0f} writes/s of table and logs, {rates['cpu']:.0%} of a processor")
+                   f"{rates['ring_writes']:.0f} writes/s of table and logs, {rates['bytes_written'] / 1024 / max(1, rates['ring_writes']):.0f} KiB "
+                   f"for each of the latter, {rates['cpu']:.0%} of a processor")
 
 
 def relay(options, raw):
@@ -98,7 +101,9 @@ def relay(options, raw):
         for what, address, words, goal in (("relay: a download from the node", FAR[0], [], 0.6), ("  four at once", FAR[0], ["--parallel", "4"], None),
                                            ("  an upload to it", FAR[0], ["--reverse"], None),
                                            ("  TCP between the nodes", config.network_address(2), [], None)):
-            raw[what], note = _with_requests(lab, turns, lambda address=address, words=words: _stream_mb_per_s(lab, address, seconds, *words))
+            retransmits = []
+            raw[what], note = _with_requests(lab, turns, functools.partial(_stream_mb_per_s, lab, address, seconds, retransmits, *words))
+            note += f"; retransmits: {', '.join(map(str, retransmits))}"
             yield report.compared(what, "far", raw[what], [median(of_volume)] * turns, "{:.0f} MB/s", least=goal, note=note)
         pause_s = raw["pause_s"] = max(meter.longest_s(node, began, time.monotonic()) for node in lab.nodes)
         yield report.row("  Corosync's longest pause meanwhile", "far", f"{pause_s:.2f} s", "", [], "< 0.3 s", pause_s < 0.3)

@@ -8,6 +8,7 @@ import cost
 import report
 from cluster_rows import flood, lab_of
 from installed import DefaultLab
+from scenario import BACKOFF_S
 from stream import Stream
 
 SIZES = (1024, 16384)
@@ -50,6 +51,19 @@ def _without_tap(lab, size, seconds):
     return rate
 
 
+def _pause_in_flood_s(lab):
+    """The longest pause when a cable is pulled in a flood of 1 KiB."""
+    stream = Stream(lab, flood=True, group="pulled").start()
+    stream.run_for(1.5)
+    lab.cut("n1")
+    stream.run_for(3 if lab.ring else 15)  # the control goes on only without that node
+    lab.heal()
+    pause_s = stream.stop()["longest_gap_ms"] / 1000
+    lab.wait_whole(60)
+    time.sleep(BACKOFF_S)
+    return pause_s
+
+
 def tap(options, raw):
     """Three clusters of three nodes take turns, in an order that rotates. One has had the README's set-up."""
     turns, seconds = (3, 3.2) if options.quick else (8, 5.2)
@@ -73,3 +87,7 @@ def tap(options, raw):
         yield report.compared("  memory, against that before", "file", _resident_mib(lab), memory, "{:.0f} MiB", most=1.1)
         with_copies, without = (_spare_io(lab, has_copies, 4 * turns) for has_copies in (True, False))
         yield report.compared("20 messages/s: I/O, against no copies", "file", with_copies, without, "{:.1f}/s", most=1.1)
+        _set_copies(lab, True)
+        pauses = raw["pauses_s"] = [_pause_in_flood_s(lab) for _ in range(turns)]
+        yield report.row("a cable pulled in the flood: longest pause", "file", f"{max(pauses):.2f} s", f"{_pause_in_flood_s(control):.2f} s", [],
+                         "< 0.3 s", max(pauses) < 0.3, "each: " + ", ".join(f"{each:.2f}" for each in pauses))
