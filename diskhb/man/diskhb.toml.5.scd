@@ -331,7 +331,7 @@ milliseconds may have decimals.
 	default is usually 20.
 
 *poll_spare_ms* = _0..1000_ (expert)
-	The time between two reads while the ring carries only pings. Default: 50, or 125 with more than 16 nodes. It is 0,
+	The time between two reads while the ring carries only pings. Default: 50, or 125 with more than 8 nodes. It is 0,
 	which means *poll_idle_ms*, if that key or *read_deadline_ms* is set, or if there are receive volumes.
 
 *poll_hot_us* = _0..1000000_ (expert)
