@@ -125,7 +125,8 @@ TEST_F(probing_pair, answers_all_probes_after_a_stall) {
     settle();
     nodes_[1].next_step += 9s;
     run(9300ms);
-    EXPECT_GT(nodes_[0].verdict().answered, 130U);
+    EXPECT_GE(nodes_[0].verdict().answered, 90U);
+    EXPECT_EQ(nodes_[0].verdict().loss_share, 0);
     EXPECT_EQ(nodes_[0].verdict().dropped_bytes, 0U);
 }
 
