@@ -12,6 +12,7 @@ import report
 from installed import DefaultLab
 from load_rows import MTU_DISCOVERY_S
 from meter import Meter
+from plain_lab import PlainLab
 from sandbox import wait_until
 from service_lab import ServiceLab
 
@@ -26,7 +27,7 @@ def _totals(lab):
     seconds, wakes, packets = collections.Counter(), collections.Counter(), 0
     for node in lab.nodes:
         packets += int(node.log_text("/sys/class/net/eth0/statistics/tx_packets"))
-        for process in (pathlib.Path(f"/proc/{pid}") for pid, line in lab.processes(node).items() if STAND_IN not in line):
+        for process in (pathlib.Path(f"/proc/{pid}") for pid, line in PlainLab.processes(lab, node).items() if STAND_IN not in line):
             with contextlib.suppress(OSError):
                 program = (process / "comm").read_text("utf-8").strip()
                 ticks = (process / "stat").read_bytes().rpartition(b")")[2].split()[13:15]
