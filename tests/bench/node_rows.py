@@ -105,10 +105,10 @@ def _failed_sends(nodes):
 def _beside_lost_node(lab, seconds):
     """What the others suffer once the cluster has settled without the first node's cable."""
     others = lab.nodes[1:]
+    meter = Meter(lab, rate=10, nodes=others)
     lab.cut("n1")
     wait_until(lambda: not any(each.cmap("stats.knet.node1.link0.connected", "stats").popitem()[1] for each in others), 60, "the link to go down", 1)
     time.sleep(float(others[0].cmap("runtime.config.totem.token")["runtime.config.totem.token"]) / 1000 * 3)
-    meter = Meter(lab, rate=10, nodes=others)
     failed, began = _failed_sends(others), time.monotonic()
     meter.run_until(began + seconds)
     pauses = [end - begin for begin, end in meter.pauses(others[0], began, began + seconds)]
