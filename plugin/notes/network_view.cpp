@@ -18,8 +18,8 @@ constexpr unsigned gateway_flag = 4;
 constexpr unsigned ipv6_flag = 8;
 constexpr unsigned gate_shift = 2;
 constexpr unsigned uncarried_flag = 16;
-// Version 0.6.0 reads the lowest two bits as evidence. This value tells it none.
-constexpr unsigned no_evidence_bits = 1;
+// Version 0.6.0 has one value for all networks, in the lowest two bits.
+enum class summary : unsigned { unknown = 1, served = 3 };
 constexpr std::size_t split_bytes = 6;
 constexpr unsigned storage_flag = 8;
 constexpr unsigned address_flag = 16;
@@ -111,10 +111,27 @@ std::optional<network_view> take_network(std::span<const std::byte>& bytes) {
     return found;
 }
 
-std::size_t store_split(const network_report& report, const split_report& split,
+// Behind a closed gate a node misses nobody, so its standings say nothing.
+summary summary_of(const network_report& report) {
+    const bool is_all_served = std::ranges::all_of(report.networks, [](const network_view& each) {
+        return is_lost(each.state) ? each.stands == standing::relayed : is_served(each.stands);
+    });
+    const bool is_closed = report.split && report.split->gate == ring_gate::closed;
+    return is_all_served && !is_closed ? summary::served : summary::unknown;
+}
+
+// Only a proven relay serves the clients of a network without a carrier.
+standing served_standing(const network_view& network) {
+    if (network.state != network_state::no_carrier) {
+        return standing::by_witness;
+    }
+    return network.clients == net::client_sign::none ? standing::unknown : standing::relayed;
+}
+
+std::size_t store_split(const network_report& report, const split_report& split, summary of_all,
                         std::span<std::byte> room) {
     store(room, 0,
-          static_cast<std::uint8_t>(no_evidence_bits |
+          static_cast<std::uint8_t>(static_cast<unsigned>(of_all) |
                                     static_cast<unsigned>(split.gate) << gate_shift |
                                     (split.has_uncarried_subnet ? uncarried_flag : 0)));
     store(room, 1, split.call_sign);
@@ -141,6 +158,11 @@ void take_split(std::span<const std::byte> bytes, network_report& report) {
     const unsigned first = load<std::uint8_t>(bytes, 0);
     split_report& split = report.split.emplace(split_report{
         static_cast<ring_gate>(first >> gate_shift & 3U), (first & uncarried_flag) != 0});
+    if (bytes.size() == 1 && summary{first & 3U} == summary::served) {
+        for (network_view& network : report.networks) {
+            network.stands = served_standing(network);
+        }
+    }
     if (bytes.size() < split_bytes) {
         return;
     }
@@ -193,6 +215,7 @@ std::optional<std::size_t> find_counterpart(std::span<const network_key> known,
 }
 
 std::size_t encode(network_report report, std::span<std::byte> room) {
+    const summary of_all = summary_of(report);
     for (bool has_rest = false; size_of(report) > room.size() && !report.networks.empty();) {
         shorten(report, has_rest);
     }
@@ -224,7 +247,7 @@ std::size_t encode(network_report report, std::span<std::byte> room) {
             at += 1 + address.size_bytes();
         }
     }
-    return report.split ? at + store_split(report, *report.split, room.subspan(at)) : at;
+    return report.split ? at + store_split(report, *report.split, of_all, room.subspan(at)) : at;
 }
 
 std::optional<network_report> parse_network_report(std::span<const std::byte> bytes) {

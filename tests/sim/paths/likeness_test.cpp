@@ -105,6 +105,60 @@ TEST(likeness, sums_up_the_networks_for_which_a_note_has_no_room) {
     }
 }
 
+// Version 0.6.0 ends its note with one byte, whose lowest bits are 3 if its clients are served.
+std::vector<std::byte> older_note(path_view view, unsigned bits) {
+    view.report->split.reset();
+    const node_note note = encode(view);
+    std::vector bytes(note.bytes().begin(), note.bytes().end());
+    bytes.push_back(static_cast<std::byte>(bits));
+    return bytes;
+}
+
+path_view of_older_node(rules::network_state state, std::uint32_t reached, unsigned bits = 3) {
+    path_view view = view_with({unknown});
+    view.report->networks[0].state = state;
+    for (const std::uint32_t node_id : {1U, 2U, 3U}) {
+        view.entries.push_back({.node_id = node_id, .has_network = node_id == reached});
+    }
+    return ringd::parse_path_view(older_note(view, bits)).value_or(path_view());
+}
+
+TEST(likeness, beside_version_0_6_0_needs_a_proven_relay) {
+    using rules::network_state;
+    const path_view reaches_second = of_older_node(network_state::answers, 2);
+    const path_view reaches_first = of_older_node(network_state::answers, 1);
+    const path_view alone = of_older_node(network_state::answers, 0);
+    const path_view newer = view_with({hears});
+    EXPECT_TRUE(are_alike({reaches_second, reaches_first, view_with({relayed})}));
+    EXPECT_TRUE(are_alike({reaches_second, newer, of_older_node(network_state::no_carrier, 0)}));
+
+    EXPECT_FALSE(
+        are_alike({reaches_second, newer, of_older_node(network_state::no_carrier, 0, 1)}));
+    EXPECT_FALSE(
+        are_alike({of_older_node(network_state::answers, 2, 1), newer, view_with({relayed})}));
+    EXPECT_FALSE(are_alike({reaches_second, reaches_first, alone})) << "a first hop may answer";
+    EXPECT_FALSE(are_alike({alone, alone, view_with({relayed})})) << "two rooms";
+    EXPECT_FALSE(are_alike({reaches_second, newer, of_older_node(network_state::silent, 0)}));
+}
+
+TEST(standings, tell_version_0_6_0_whether_all_networks_are_served) {
+    const auto bits_of = [](const path_view& view) {
+        const node_note note = encode(view);
+        return std::to_integer<unsigned>(note.bytes()[older_note(view, 0).size() - 1]) & 3U;
+    };
+    for (const standing each : {unknown, no_carrier, silent, lossy}) {
+        EXPECT_EQ(bits_of(view_with({hears, each})), 1U);
+    }
+    path_view view = view_with({hears, relayed});
+    view.report->networks[1].state = rules::network_state::no_carrier;
+    EXPECT_EQ(bits_of(view), 3U);
+    path_view closed = view;
+    closed.report->split = {.gate = rules::ring_gate::closed};
+    EXPECT_EQ(bits_of(closed), 1U);
+    view.report->networks[0].state = rules::network_state::silent;
+    EXPECT_EQ(bits_of(view), 1U);
+}
+
 TEST(standings, survive_the_note_and_are_unknown_where_it_is_cut_off) {
     path_view view = view_with({hears, lossy, relayed});
     view.report->networks[1].own_address = net::parse_ip_address("fd00::1");
