@@ -5,13 +5,14 @@
 
 #include <algorithm>
 #include <chrono>
+#include <span>
 
 #include "plugin/paths/policy/path_policy.hpp"
 
 namespace diskhb::ringd {
 
 inline unsigned nodes_on_ring(const path_input& input, const path_decision& decision,
-                              const path_rules& rules) {
+                              const path_rules& rules, std::span<const std::uint32_t> members) {
     const auto is_on_ring = [&](const peer_sight& peer) {
         const path_entry* const entry = decision.view ? decision.view->find(peer.node_id) : nullptr;
         if (entry == nullptr || !peer.view || !peer.silent_for ||
@@ -23,7 +24,10 @@ inline unsigned nodes_on_ring(const path_input& input, const path_decision& deci
         const bool is_failing = peer.unanswered_for >= std::chrono::milliseconds(300) &&
                                 peer.unanswered_for > 2 * *peer.silent_for &&
                                 peer.unanswered_for < rules.token;
-        return is_failing || !entry->is_reached;
+        // Before the partitions have merged, a cleanup would start what the other one runs.
+        const bool is_parted =
+            entry->ring == ring_offer::no && std::ranges::count(members, peer.node_id) == 0;
+        return is_failing || !entry->is_reached || is_parted;
     };
     return static_cast<unsigned>(std::ranges::count_if(input.peers, is_on_ring));
 }

@@ -299,7 +299,8 @@ peer_states path_core::decide(path_reading reading, const stepper& step) {
     }
     const path_decision& decision = outcome_.decision = step(policy_, config_.rules, input, now_);
     outcome_.note = decision.view ? encode(*decision.view) : node_note();
-    outcome_.outlook = {decision.blamed.is_cut_off, nodes_on_ring(input, decision, config_.rules)};
+    outcome_.outlook = {decision.blamed.is_cut_off,
+                        nodes_on_ring(input, decision, config_.rules, corosync_.members)};
     const unsigned period =
         is_calm(input, reading.findings, corosync_) ? steps_per_calm_query : steps_per_query;
     outcome_.asks_corosync =

@@ -10,7 +10,8 @@ using namespace std::chrono_literals;
 using std::chrono::milliseconds;
 
 unsigned count(bool is_reached, milliseconds unanswered, milliseconds silent,
-               bool runs_corosync = true) {
+               bool runs_corosync = true, ring_offer ring = ring_offer::yes,
+               const std::vector<std::uint32_t>& members = {1, 2}) {
     path_input input;
     peer_sight& peer = input.peers.emplace_back();
     peer.node_id = 2;
@@ -20,10 +21,11 @@ unsigned count(bool is_reached, milliseconds unanswered, milliseconds silent,
         peer.view.emplace();
     }
     path_decision decision;
-    decision.view.emplace().entries.push_back({.node_id = 2, .is_reached = is_reached});
+    decision.view.emplace().entries.push_back(
+        {.node_id = 2, .ring = ring, .is_reached = is_reached});
     path_rules rules;
     rules.token = 3s;
-    return nodes_on_ring(input, decision, rules);
+    return nodes_on_ring(input, decision, rules, members);
 }
 
 TEST(nodes_on_ring, counts_a_node_before_knet_gives_its_link_up) {
@@ -41,6 +43,12 @@ TEST(nodes_on_ring, counts_no_node_that_has_died_or_stopped_corosync) {
 
 TEST(nodes_on_ring, counts_no_node_of_which_only_the_probes_are_blocked) {
     EXPECT_EQ(count(true, 4s, 10ms), 0U);
+}
+
+TEST(nodes_on_ring, counts_a_parted_node_until_it_is_a_member_again) {
+    EXPECT_EQ(count(true, 0ms, 10ms, true, ring_offer::no, {1}), 1U);
+    EXPECT_EQ(count(true, 0ms, 10ms, true, ring_offer::no, {1, 2}), 0U);
+    EXPECT_EQ(count(true, 0ms, 10ms, true, ring_offer::yes, {1}), 0U) << "it has only booted";
 }
 
 }  // namespace
