@@ -5,6 +5,7 @@ import dataclasses
 import known_harms
 from agreement import disagreements
 from drawing import shrink
+from forecast_judgement import misforecast
 from judgement import Verdict, counterpart, judge, lost_lead, second_control
 from simulator import NotSimulated, SimulatorError
 from story_judgement import untold
@@ -48,7 +49,8 @@ def judged(situation, ours, control, play_control, listed):
         else:
             line.findings.append(finding)
     line.lost_lead = lost_lead(situation, ours, line.verdict, line.gains)
-    line.untold = untold(situation, ours, counterpart(situation, ours, line.controls).fault) if ours.story else []
+    control = counterpart(situation, ours, line.controls).fault
+    line.untold = [*(untold(situation, ours, control) if ours.story else ()), *misforecast(situation, ours.fault, control)]
     return line
 
 

@@ -23,6 +23,7 @@ class Phase:
     protected: list = field(default_factory=list)  # (time, a client without service)
     stall: str = ""
     has_carried: bool = False  # the ring has carried a split
+    forecast: dict = field(default_factory=dict)  # by fault of the table "What happens if": whether nothing moves, and why
     sessions: dict = field(default_factory=dict)  # by program: the longest pause, or None if it has broken
     lost_rows: int = 0  # that were confirmed to a client, and that the primary lacks at the end
     # From the logs of planned work and crashes

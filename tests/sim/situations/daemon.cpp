@@ -2,6 +2,8 @@
 // The volume, the paths and the sensor. daemon_traffic.cpp has `peers` and the relay.
 #include "daemon.hpp"
 
+#include "plugin/paths/forecast_report.hpp"
+
 namespace diskhb::situations {
 
 namespace {
@@ -141,6 +143,12 @@ void simulated_daemon::step_paths() {
     });
     carried_for_ = is_carrying ? carried_for_ + tick : 0ms;
     at_.record.has_carried |= carried_for_ >= proof_held;
+    if (node_ == 0 && at_.now == -tick) {
+        for (const auto& row : ringd::forecast_of(paths_.config().rules, outcome(), *seen_.own,
+                                                  config_.peers.relays)) {
+            at_.record.forecast[row.fault] = {row.moves_nothing, row.reason};
+        }
+    }
     files_.network = outcome().record;
     if (outcome().asks_corosync) {
         ask_corosync();

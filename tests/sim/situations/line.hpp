@@ -118,6 +118,8 @@ struct run_record {
     std::vector<std::string> stuck;
     std::vector<std::string> amiss;
     bool has_carried = false;  // the ring has carried a split
+    // What n1 has said of each fault beforehand: whether nothing moves, and why.
+    std::map<std::string, std::pair<bool, std::string>> forecast;
     std::vector<std::string> trace;
 };
 

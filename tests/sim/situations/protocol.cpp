@@ -178,6 +178,7 @@ json json_of(const run_record& run, bool has_trace) {
                {"left_twice", run.left_twice},
                {"stuck", run.stuck},
                {"amiss", run.amiss},
+               {"forecast", run.forecast},
                {"has_carried", run.has_carried}};
     for (const auto& [client, outages] : run.outages) {
         json& list = phase["outages"][client] = json::array();
