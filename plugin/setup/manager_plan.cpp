@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <boost/algorithm/string/erase.hpp>
 #include <filesystem>
 
 namespace diskhb::cli {
@@ -21,7 +22,7 @@ setup_action reload_of(net::manager_kind kind) {
 
 void describe_managers(const manager_facts& facts, setup_plan& plan) {
     const auto found = manager_findings(facts);
-    for (std::size_t index = 0; index < found.size(); ++index) {
+    for (std::size_t index = 0; index < facts.fleeting.size(); ++index) {
         if (const fleeting_interface& each = facts.fleeting[index]; each.obstacle.empty()) {
             plan.price.push_back(
                 fmt::format("{} will keep the addresses of {} without a carrier, by {}.",
@@ -35,6 +36,12 @@ void describe_managers(const manager_facts& facts, setup_plan& plan) {
 std::vector<setup_action> keep_addresses(const manager_facts& facts) {
     std::map<std::string, std::string> files;
     std::set<net::manager_kind> kinds;
+    for (const std::string& name : facts.to_release) {
+        kinds.insert(net::manager_kind::network_manager);
+        auto& text = files.try_emplace(fleeting_interface().drop_in(), facts.of_network_manager)
+                         .first->second;
+        boost::erase_all(text, keeping_section(name));
+    }
     for (const fleeting_interface& each : facts.fleeting) {
         if (!each.obstacle.empty()) {
             continue;
@@ -48,10 +55,7 @@ std::vector<setup_action> keep_addresses(const manager_facts& facts) {
             continue;
         }
         auto& text = files.try_emplace(path, facts.of_network_manager).first->second;
-        const auto section = fmt::format(
-            "[device-diskhb-{0}]\nmatch-device=interface-name:{0}\n"
-            "ignore-carrier=yes\n",
-            each.name);
+        const auto section = keeping_section(each.name);
         text += text.empty() ? drop_in_head : "";
         text += text.find(section) == std::string::npos ? section : "";
     }

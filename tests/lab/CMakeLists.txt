@@ -353,7 +353,7 @@ add_lab_test(WAITS 60 lib/test_judging.py IN harness)
 add_lab_test(LONGEST 900 ../situations cable OPTIONS --busy --new-controls IN quick NEEDS root pacemakerd ping pcs)
 add_lab_test(STREAMS 900 ../situations relay hanging standby kill-corosync-passive-full OPTIONS --busy
     --new-controls IN law)
-add_lab_test(STREAMS 900 ../situations own-cable nm-switch cable-returns token mesh-shutdown OPTIONS --busy
+add_lab_test(STREAMS 900 ../situations own-cable nm-switch nm-clients-cable cable-returns token mesh-shutdown OPTIONS --busy
     --new-controls)
 add_lab_test(ALONE 9000 ../situations IN soak)
 add_lab_test(ALONE 14400 ../situations AS release OPTIONS --release IN soak)

@@ -9,6 +9,7 @@
 #include "base/content_of.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/net/network_use.hpp"
+#include "plugin/status/facts/network_users.hpp"
 #include "plugin/traffic/keys/route_config.hpp"
 
 namespace diskhb::cli {
@@ -80,7 +81,26 @@ std::string fleeting_interface::drop_in() const {
                : fmt::format("/etc/NetworkManager/conf.d/{}", drop_in_name);
 }
 
-manager_facts survey_managers(const host_config& config) {
+std::string keeping_section(const std::string& interface) {
+    return fmt::format("[device-diskhb-{0}]\nmatch-device=interface-name:{0}\nignore-carrier=yes\n",
+                       interface);
+}
+
+bool fails_with_corosync(const net::host_ports& host, int index,
+                         const std::vector<net::ip_address>& of_corosync) {
+    const auto stack = host.stack_of(index);
+    const auto shares_nic = [&](int other) {
+        return std::ranges::any_of(host.stack_of(other),
+                                   [&](int each) { return stack.contains(each); });
+    };
+    return !of_corosync.empty() && std::ranges::all_of(of_corosync, [&](const auto& address) {
+        const auto holders = host.with_address(address);
+        return !holders.empty() && std::ranges::all_of(holders, shares_nic);
+    });
+}
+
+manager_facts survey_managers(const host_config& config, const corosync::corosync_conf& conf,
+                              bool has_relay) {
     net::netlink kernel;
     kernel.limit_waiting(std::chrono::seconds(2), std::chrono::seconds(4));
     std::set<std::string> of_rings;
@@ -93,7 +113,15 @@ manager_facts survey_managers(const host_config& config) {
     if (!host.losing_addresses.empty() || !facts.drop_ins.empty()) {
         facts.may_reload_networkd = may_reload_networkd();
     }
+    const auto of_corosync = addresses_on_network(conf, config.links());
     for (const net::attached_network& each : networks) {
+        // NetworkManager removes a virtual IP too. While Corosync goes on, only that moves it.
+        const bool needs_loss =
+            !has_relay && !fails_with_corosync(host, each.link.index, of_corosync);
+        if (needs_loss &&
+            facts.of_network_manager.find(keeping_section(each.link.name)) != std::string::npos) {
+            facts.to_release.push_back(each.link.name);
+        }
         const auto remover = net::address_remover_of(each.link);
         if (!each.loses_addresses || !remover || each.link.name == "lo") {
             continue;
@@ -101,6 +129,9 @@ manager_facts survey_managers(const host_config& config) {
         auto& found = facts.fleeting.emplace_back(fleeting_interface{each.link.name, *remover});
         if (has_stand_in(each, networks)) {
             found.obstacle = "that is left so, since another interface then takes its routes over";
+        } else if (remover->kind == net::manager_kind::network_manager && needs_loss) {
+            found.obstacle =
+                "that is left so, since Pacemaker then moves a virtual IP away from it";
         } else if (remover->kind == net::manager_kind::networkd && !facts.may_reload_networkd) {
             found.obstacle =
                 "a reload would remove leases, routes or rules of this node; run diskhb setup "
@@ -120,6 +151,13 @@ std::vector<finding> manager_findings(const manager_facts& facts) {
                          "cluster then acts as without diskhb",
                          each.manager(), each.name),
              can_mend ? "run diskhb setup --apply" : each.obstacle, "network"});
+    }
+    for (const std::string& name : facts.to_release) {
+        found.push_back({finding::severity::advice,
+                         fmt::format("NetworkManager keeps the addresses of {} without a carrier, "
+                                     "so a virtual IP would not move away from it",
+                                     name),
+                         "run diskhb setup --apply", "network"});
     }
     return found;
 }

@@ -8,7 +8,9 @@
 
 #include "plugin/config/host_config.hpp"
 #include "plugin/control/finding.hpp"
+#include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/net/address_manager.hpp"
+#include "plugin/net/ports.hpp"
 
 namespace diskhb::cli {
 
@@ -23,12 +25,21 @@ struct fleeting_interface {
 
 struct manager_facts {
     std::vector<fleeting_interface> fleeting;
-    std::vector<std::string> drop_ins;  // those of diskhb in /etc
-    std::string of_network_manager{};   // the content of that one
-    bool may_reload_networkd = true;    // that would remove no route or rule
+    std::vector<std::string> drop_ins;      // those of diskhb in /etc
+    std::string of_network_manager{};       // the content of that one
+    bool may_reload_networkd = true;        // that would remove no route or rule
+    std::vector<std::string> to_release{};  // interfaces that it keeps, and must not
 };
 
-manager_facts survey_managers(const host_config& config);
+// The part of NetworkManager's drop-in for one interface.
+std::string keeping_section(const std::string& interface);
+
+// Whether the loss of this interface's carrier takes all of Corosync's addresses with it.
+bool fails_with_corosync(const net::host_ports& host, int index,
+                         const std::vector<net::ip_address>& of_corosync);
+
+manager_facts survey_managers(const host_config& config, const corosync::corosync_conf& conf,
+                              bool has_relay);
 
 std::vector<finding> manager_findings(const manager_facts& facts);
 

@@ -35,22 +35,6 @@ std::vector<std::string> names_in(const fs::path& folder, const std::string& beg
     return names;
 }
 
-// This node's addresses on Corosync's links other than the rings.
-std::vector<net::ip_address> addresses_on_network(const corosync::corosync_conf& conf,
-                                                  const std::vector<unsigned>& ring_links) {
-    std::vector<net::ip_address> addresses;
-    const auto* const node = corosync::find_local_node(conf, corosync::read_host_identity());
-    for (unsigned link = 0; node != nullptr && link < node->ring_address.size(); ++link) {
-        const bool is_ring = std::ranges::find(ring_links, link) != ring_links.end();
-        if (const auto& text = node->ring_address[link]; !is_ring && !text.empty()) {
-            if (const auto address = net::resolve(text, conf.totem.ip_version)) {
-                addresses.push_back(*address);
-            }
-        }
-    }
-    return addresses;
-}
-
 // Sets on_cluster_network of all paths. The interface matters for targets behind a router.
 void locate_targets(network_users& users, const std::vector<net::ip_address>& own) {
     net::netlink kernel;
@@ -236,6 +220,21 @@ const char* cib_path() {
 }
 
 }  // namespace
+
+std::vector<net::ip_address> addresses_on_network(const corosync::corosync_conf& conf,
+                                                  const std::vector<unsigned>& ring_links) {
+    std::vector<net::ip_address> addresses;
+    const auto* const node = corosync::find_local_node(conf, corosync::read_host_identity());
+    for (unsigned link = 0; node != nullptr && link < node->ring_address.size(); ++link) {
+        const bool is_ring = std::ranges::find(ring_links, link) != ring_links.end();
+        if (const auto& text = node->ring_address[link]; !is_ring && !text.empty()) {
+            if (const auto address = net::resolve(text, conf.totem.ip_version)) {
+                addresses.push_back(*address);
+            }
+        }
+    }
+    return addresses;
+}
 
 bool do_peers_work(const corosync::corosync_conf& conf, const control::ring_daemon_status& status) {
     std::vector<unsigned> ring_links;

@@ -6,6 +6,7 @@
 
 #include "control/ring_status.hpp"
 #include "plugin/config/host_config.hpp"
+#include "plugin/net/ip_address.hpp"
 #include "plugin/status/findings/network_needs.hpp"
 
 namespace diskhb::cli {
@@ -13,6 +14,10 @@ namespace diskhb::cli {
 // Pacemaker's configuration as stored on this host. As with Pacemaker's tools, $CIB_file overrides
 // the path. Empty if it cannot be read.
 std::string stored_cib();
+
+// This node's addresses on Corosync's links other than the rings. May block: resolves host names.
+std::vector<net::ip_address> addresses_on_network(const corosync::corosync_conf& conf,
+                                                  const std::vector<unsigned>& ring_links);
 
 // Whether `peers` works with every node that is alive. Judges by the first network, because DLM
 // over TCP uses no other. A pure function.

@@ -68,5 +68,36 @@ TEST(manager_plan, leaves_an_interface_alone_that_a_drop_in_would_harm) {
     EXPECT_THAT(cli::keep_addresses({{{"eth0", {}, "it has a stand-in"}}, {}}), testing::IsEmpty());
 }
 
+TEST(manager_plan, releases_an_interface_that_is_no_longer_to_be_kept) {
+    cli::manager_facts facts;
+    facts.of_network_manager = cli::keeping_section("eth0") + cli::keeping_section("eth1");
+    facts.to_release = {"eth0"};
+    const auto actions = cli::keep_addresses(facts);
+    ASSERT_EQ(actions.size(), 2U);
+    EXPECT_EQ(actions[0].content, cli::keeping_section("eth1"));
+    EXPECT_THAT(actions[1].command, testing::Contains("reload"));
+    EXPECT_EQ(cli::manager_findings(facts).size(), 1U);
+}
+
+TEST(manager_survey, tells_a_nic_that_corosync_outlives) {
+    const auto address_on = [](int index) {
+        return ip_address{ip_family::v4, {10, static_cast<std::uint8_t>(index), 0, 1}};
+    };
+    // Two NICs, and two VLANs on the first.
+    host_ports host;
+    for (const int index : {1, 2, 3, 4}) {
+        link_info& link = host.links.emplace_back();
+        link.index = index;
+        link.kind = index > 2 ? "vlan" : "";
+        link.parent = index > 2 ? 1 : 0;
+        host.addresses.push_back({index, "", address_on(index), 24});
+    }
+    EXPECT_TRUE(cli::fails_with_corosync(host, 1, {address_on(1)}));
+    EXPECT_TRUE(cli::fails_with_corosync(host, 4, {address_on(3)}));
+    EXPECT_FALSE(cli::fails_with_corosync(host, 2, {address_on(1)}));
+    EXPECT_FALSE(cli::fails_with_corosync(host, 2, {address_on(1), address_on(2)}));
+    EXPECT_FALSE(cli::fails_with_corosync(host, 1, {}));
+}
+
 }  // namespace
 }  // namespace diskhb::net::address_manager_tests
