@@ -62,6 +62,9 @@ net::host_network kernel::tables() const {
             continue;
         }
         const int index = add_links(network, found);
+        if (wires_.loses_addresses(network)) {
+            found.losing_addresses.insert(index);
+        }
         if (wires_.has_address(node_, network)) {
             const net::ip_address own = plan_.of(node_, network);
             add_address(found, index, own, plan_.prefix_bits());

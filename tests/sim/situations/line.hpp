@@ -78,6 +78,7 @@ struct line {
     gateway_kind gateway = gateway_kind::plain;
     switch_kind switches = switch_kind::plain;
     std::optional<time> addresses_last;  // without a carrier, under a network manager
+    bool removes_virtual_ip = false;     // with them; systemd-networkd removes only its own
 
     server_kind server = server_kind::host;
     unsigned serves_on = 0;

@@ -90,6 +90,7 @@ void read_layout(const json& from, line& the) {
     read(from, "switch", the.switches);
     const std::array<std::optional<time>, 3> lasts{std::nullopt, 0s, 6s};
     the.addresses_last = lasts.at(choice(from, "host", {"static", "networkd", "nm"}));
+    the.removes_virtual_ip = from.at("host") == "nm";
     require(the.shape != shape_kind::mesh || the.nics == nics_kind::apart, "nics", from.at("nics"),
             "a mesh has a NIC for each cable");
 }

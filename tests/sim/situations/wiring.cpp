@@ -167,6 +167,16 @@ void wiring::apply_to_switch(const fault& one, switch_ports& ports) const {
     }
 }
 
+bool wiring::loses_addresses(unsigned network) const {
+    const line& the = at_.the;
+    const bool takes_corosync =
+        the.nics == nics_kind::trunk ||
+        (the.links.size() == 1 && the.links.front() == network && !is_mesh(network));
+    const bool has_drop_in =
+        at_.has_diskhb && (!the.removes_virtual_ip || the.has_relay || takes_corosync);
+    return the.addresses_last && !has_drop_in;
+}
+
 void wiring::follow_addresses() {
     const line& the = at_.the;
     for (unsigned node = 0; node < the.nodes; ++node) {
@@ -176,14 +186,20 @@ void wiring::follow_addresses() {
             port& own = ports_[network][node];
             time& lit_at = lit_at_[node][network];
             lit_at = own.is_lit ? at_.now : lit_at;
+            // A drop-in keeps addresses, but adds none without a carrier.
             const bool is_withdrawn =
                 the.addresses_last && !own.is_lit &&
-                (at_.now - lit_at > *the.addresses_last || lit_at < at_.booted_at[node]);
+                ((loses_addresses(network) && at_.now - lit_at > *the.addresses_last) ||
+                 lit_at < at_.booted_at[node]);
             const bool is_taken = std::ranges::any_of(faults_, [&](const fault& each) {
                 return each.kind == fault_kind::address && each.node == node &&
                        has(each.networks, network) && each.lasts(at_.now) &&
                        at_.booted_at[node] < each.begin;
             });
+            if (network == the.serves_on && had_address &&
+                (is_taken || (is_withdrawn && the.removes_virtual_ip))) {
+                ++address_losses_[node];
+            }
             if (!at_.runs(node)) {
                 own.drop(all_packets, way_kind::both);
             }
@@ -194,7 +210,6 @@ void wiring::follow_addresses() {
                 addressed_[node] |= 1U << network;
             }
         }
-        address_losses_[node] += had_address && !has_address(node, the.serves_on) ? 1 : 0;
     }
 }
 

@@ -39,6 +39,8 @@ class wiring {
     void step();
 
     bool has_carrier(unsigned who, unsigned network) const { return ports_[network][who].is_lit; }
+    // With the carrier: the set-up has left the network manager as it was.
+    bool loses_addresses(unsigned network) const;
     // A network manager or a fault may have taken it.
     bool has_address(unsigned node, unsigned network) const {
         return has(addressed_[node], network);
