@@ -286,9 +286,12 @@ bool sensed_network::has_lost_settings() const {
         return lacks(seen_.routes)(each) &&
                (each.gateway || to.bits < to.address.host_prefix_bits());
     };
+    // In a cloud, the gateway has the MAC address of the nodes, and so is no witness.
+    const bool has_gateway = std::ranges::any_of(
+        seen_.routes, [](const net::prefix_route& each) { return each.gateway.has_value(); });
     return std::ranges::any_of(facts_.fixed, lacks(seen_.addresses)) ||
            std::ranges::any_of(facts_.routes, is_lost_route) ||
-           (seen_.gateways.empty() && !gateways_.is_empty());
+           (!has_gateway && !gateways_.is_empty());
 }
 
 // The answer of a host on the subnet says nothing about clients behind a gateway that works.
