@@ -14,6 +14,8 @@
 #include <fstream>
 #include <optional>
 
+#include "base/atomic_file.hpp"
+#include "base/content_of.hpp"
 #include "base/owned_fd.hpp"
 #include "base/write_all.hpp"
 #include "diskhb/error.hpp"
@@ -79,29 +81,22 @@ std::optional<struct stat> facts_of(const std::string& path) {
 void write_new(const std::string& path, const fs::path& target, std::string_view content,
                const std::string& model, mode_t mode) {
     const auto facts = facts_of(model);
-    const fs::path folder = target.has_parent_path() ? target.parent_path() : fs::path(".");
-    std::string fresh = folder / fmt::format(".{}.XXXXXX", target.filename().string());
-    const owned_fd file = checked(mkostemp(fresh.data(), O_CLOEXEC), path);
     // The owner is set before the mode, because chown(2) clears some bits of the mode. Only root
     // may set another owner; any other user becomes the file's owner.
-    const bool has_owner = !facts || fchown(file.get(), facts->st_uid, facts->st_gid) == 0 ||
-                           (errno == EPERM && geteuid() != 0);
-    if (has_owner && facts) {
-        copy_attributes(model, file.get());
+    const auto take_over = [&](int file) {
+        const bool has_owner = !facts || fchown(file, facts->st_uid, facts->st_gid) == 0 ||
+                               (errno == EPERM && geteuid() != 0);
+        if (has_owner && facts) {
+            copy_attributes(model, file);
+        }
+        return errno_unless(has_owner && fchmod(file, facts ? facts->st_mode & 07777 : mode) == 0);
+    };
+    const auto draft = target.parent_path() / fmt::format(".{}.XXXXXX", target.filename().string());
+    const auto error = write_atomically(target, content, {.path = draft, .prepare = take_over});
+    // Some file systems cannot synchronize a folder. Then only the new name is not durable.
+    if (error && !(error == std::errc::invalid_argument && content_of(target) == content)) {
+        fail(path, error.value());
     }
-    const bool is_complete = has_owner &&
-                             fchmod(file.get(), facts ? facts->st_mode & 07777 : mode) == 0 &&
-                             write_all(file.get(), content) && fsync(file.get()) == 0 &&
-                             rename(fresh.c_str(), target.c_str()) == 0;
-    if (!is_complete) {
-        const int error = errno;
-        unlink(fresh.c_str());
-        fail(path, error);
-    }
-    // Makes the new name durable. If this fails, the old content may return after a power failure.
-    const owned_fd directory =
-        checked(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC), path);
-    (void)fsync(directory.get());
 }
 
 }  // namespace

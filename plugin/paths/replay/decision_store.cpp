@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/paths/replay/decision_store.hpp"
 
-#include <fcntl.h>
 #include <fmt/chrono.h>
 #include <spdlog/logger.h>
 #include <sys/stat.h>
@@ -10,8 +9,7 @@
 #include <filesystem>
 #include <set>
 
-#include "base/owned_fd.hpp"
-#include "base/write_all.hpp"
+#include "base/atomic_file.hpp"
 
 namespace diskhb::ringd {
 namespace {
@@ -30,13 +28,6 @@ std::string time_stamp() {
     const auto since =
         duration_cast<milliseconds>(std::chrono::system_clock::now().time_since_epoch()).count();
     return fmt::format("{:%Y%m%dT%H%M%S}.{:03}Z", fmt::gmtime(since / 1000), since % 1000);
-}
-
-std::error_code errno_code() { return {errno, std::generic_category()}; }
-
-std::error_code sync_folder(const fs::path& folder) {
-    const owned_fd names(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    return names.get() < 0 || ::fsync(names.get()) != 0 ? errno_code() : std::error_code();
 }
 
 std::error_code make_room(const fs::path& folder, decision_kind kind) {
@@ -59,22 +50,11 @@ std::error_code write_decision(const fs::path& folder, decision_kind kind, const
                                const std::string& content) {
     const bool is_new = ::mkdir(folder.c_str(), 0700) == 0;
     if (!is_new && errno != EEXIST) {
-        return errno_code();
+        return errno_unless(false);
     }
-    const fs::path fresh = folder / fmt::format("{}.new", word_for(kind));
-    const owned_fd file(
-        ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600));
-    const bool is_written =
-        file.get() >= 0 && write_all(file.get(), content) && ::fsync(file.get()) == 0;
-    std::error_code error = is_written ? make_room(folder, kind) : errno_code();
-    if (!error) {
-        fs::rename(fresh, folder / name, error);
-    }
-    if (error) {
-        (void)::unlink(fresh.c_str());
-        return error;
-    }
-    error = sync_folder(folder);
+    const auto error = write_atomically(folder / name, content,
+                                        {folder / fmt::format("{}.new", word_for(kind)), 0600,
+                                         [&](int) { return make_room(folder, kind); }});
     return is_new && !error ? sync_folder(folder.parent_path()) : error;
 }
 
