@@ -54,7 +54,7 @@ add_folder(diskhb_corosync diskhb_net Threads::Threads spdlog::spdlog tomlpluspl
     nlohmann_json::nlohmann_json PkgConfig::votequorum PkgConfig::quorum PkgConfig::cmap PkgConfig::cfg
     PkgConfig::cpg PkgConfig::corosync_common PkgConfig::qb ${CMAKE_DL_LIBS})
 add_folder(diskhb_notes diskhb_net)
-add_folder(diskhb_net PkgConfig::mnl)
+add_folder(diskhb_net PkgConfig::mnl PRIVATE PkgConfig::mount)
 
 foreach(folder cli config control corosync daemon diskhbd drill firewall history host net notes pacemaker
         paths quorum ring sensor setup sites status text traffic volume)

@@ -99,23 +99,13 @@ void add_servers_in(std::string list, std::set<ip_address>& found) {
     }
 }
 
-void add_mounted_servers(const std::string& line, std::set<ip_address>& found) {
-    std::istringstream words(line);
-    std::string source;
-    std::string place;
-    std::string type;
-    words >> source >> place >> type;
-    if (!type.starts_with("nfs") && type != "cifs" && type != "smb3" && type != "ceph") {
-        return;
-    }
+void add_mounted_servers(const mount_facts& mount, std::set<ip_address>& found) {
+    const std::string& type = mount.type;
     if (type == "ceph") {
-        add_servers_in(source.substr(0, source.find(":/")), found);
+        add_servers_in(mount.source.substr(0, mount.source.find(":/")), found);
     }
-    for (std::string option; std::getline(words >> std::ws, option, ',');) {
-        if (option.starts_with("addr=") || option.starts_with("mon_addr=")) {
-            option.resize(std::min(option.size(), option.find(' ')));
-            add_servers_in(option.substr(option.find('=') + 1), found);
-        }
+    if (type.starts_with("nfs") || type == "cifs" || type == "smb3" || type == "ceph") {
+        add_servers_in(mount.servers, found);
     }
 }
 
@@ -133,13 +123,13 @@ ip_address address_in_hex(const std::string& text) {
 
 }  // namespace
 
-std::set<ip_address> mounted_servers(const std::string& mounts, const std::string& nfs_servers) {
+std::set<ip_address> mounted_servers(const std::vector<mount_facts>& mounts,
+                                     const std::string& nfs_servers) {
     std::set<ip_address> found;
-    std::istringstream lines(mounts);
-    for (std::string line; std::getline(lines, line);) {
-        add_mounted_servers(line, found);
+    for (const mount_facts& each : mounts) {
+        add_mounted_servers(each, found);
     }
-    lines = std::istringstream(nfs_servers);
+    std::istringstream lines(nfs_servers);
     for (std::string version, address, rest;
          lines >> version >> address && std::getline(lines, rest);) {
         found.insert(address_in_hex(address));
@@ -170,7 +160,7 @@ std::optional<std::set<storage_use>> read_storage_uses() {
         }
     }
     for (const ip_address& server :
-         mounted_servers(content_of("/proc/self/mounts"), content_of("/proc/net/nfsfs/servers"))) {
+         mounted_servers(read_mounts(), content_of("/proc/net/nfsfs/servers"))) {
         found.insert({server});
     }
     return found;

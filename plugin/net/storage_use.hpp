@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "plugin/net/ip_address.hpp"
+#include "plugin/net/mount_table.hpp"
 
 namespace diskhb::net {
 
@@ -21,8 +22,9 @@ struct storage_use {
 // mounts. Unset if the kernel does not list its sockets.
 std::optional<std::set<storage_use>> read_storage_uses();
 
-// The arguments are the texts of /proc/self/mounts and /proc/net/nfsfs/servers. The second one also
-// has the mounts that a sandbox hides.
-std::set<ip_address> mounted_servers(const std::string& mounts, const std::string& nfs_servers);
+// `nfs_servers` is the text of /proc/net/nfsfs/servers, which also has the mounts that a sandbox
+// hides.
+std::set<ip_address> mounted_servers(const std::vector<mount_facts>& mounts,
+                                     const std::string& nfs_servers);
 
 }  // namespace diskhb::net

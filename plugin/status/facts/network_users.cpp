@@ -2,7 +2,6 @@
 #include "plugin/status/facts/network_users.hpp"
 
 #include <fmt/format.h>
-#include <mntent.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,6 +12,7 @@
 
 #include "base/content_of.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
+#include "plugin/net/mount_table.hpp"
 #include "plugin/net/netlink.hpp"
 #include "plugin/pacemaker/cib/xml.hpp"
 #include "plugin/status/facts/dlm.hpp"
@@ -66,36 +66,13 @@ void locate_targets(network_users& users, const std::vector<net::ip_address>& ow
     }
 }
 
-struct mounted_file_system {
-    std::string source;
-    std::string folder;
-    std::string type;
-    std::string server;  // the option addr of NFS and SMB
-};
-
-std::vector<mounted_file_system> mounted_file_systems() {
-    std::vector<mounted_file_system> mounts;
-    if (std::FILE* const file = setmntent("/proc/self/mounts", "re")) {
-        while (const mntent* const entry = getmntent(file)) {
-            std::string server;
-            if (const char* const option = hasmntopt(entry, "addr")) {
-                std::istringstream rest(option);
-                std::getline(rest.ignore(sizeof "addr"), server, ',');
-            }
-            mounts.push_back({entry->mnt_fsname, entry->mnt_dir, entry->mnt_type, server});
-        }
-        endmntent(file);
-    }
-    return mounts;
-}
-
 // The file system of a file: that with the longest folder, and of these the last one.
-mounted_file_system file_system_under(const std::string& file,
-                                      const std::vector<mounted_file_system>& mounts) {
+net::mount_facts file_system_under(const std::string& file,
+                                   const std::vector<net::mount_facts>& mounts) {
     std::error_code error;
     const std::string resolved = fs::weakly_canonical(file, error);
     const auto& path = error ? file : resolved;
-    mounted_file_system found;
+    net::mount_facts found;
     for (const auto& each : mounts) {
         if ((each.folder == "/" || path.starts_with(each.folder + "/")) &&
             each.folder.size() >= found.folder.size()) {
@@ -107,7 +84,7 @@ mounted_file_system file_system_under(const std::string& file,
 
 // Follows a volume down through loop devices and file systems.
 std::vector<network_target> targets_under(std::string volume,
-                                          const std::vector<mounted_file_system>& mounts) {
+                                          const std::vector<net::mount_facts>& mounts) {
     constexpr int layers_max = 8;
     std::vector<network_target> targets;
     for (int layer = 0; layer < layers_max && volume.starts_with('/') && targets.empty(); ++layer) {
@@ -118,10 +95,10 @@ std::vector<network_target> targets_under(std::string volume,
             const auto file =
                 content_of(fmt::format("/sys/dev/block/{}/loop/backing_file", number));
             volume = file.substr(0, file.find('\n'));
-        } else if (const auto under = file_system_under(volume, mounts); under.server.empty()) {
+        } else if (const auto under = file_system_under(volume, mounts); under.servers.empty()) {
             volume = under.source;
         } else {
-            targets.push_back({under.type, under.server});
+            targets.push_back({under.type, under.servers});
         }
     }
     return targets;
@@ -263,7 +240,7 @@ network_users find_network_users(const corosync::corosync_conf& conf, const host
                                  const std::optional<control::ring_daemon_status>& status) {
     const auto& rings = config.rings;
     network_users found;
-    const auto mounts = mounted_file_systems();
+    const auto mounts = net::read_mounts();
     for (const auto& ring : rings) {
         for (const auto& volumes : {ring.written, ring.received}) {
             for (const auto& volume : volumes) {

@@ -10,19 +10,19 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <optional>
-#include <sstream>
 #include <string_view>
 #include <vector>
 
 #include "base/content_of.hpp"
 #include "diskhb/error.hpp"
+#include "plugin/net/mount_table.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/volume/tools/volume_access.hpp"
 
@@ -61,37 +61,23 @@ std::vector<std::string> numbers_with_partitions(dev_t device) {
     return numbers;
 }
 
-// proc(5), mountinfo: field 3 is the device number, field 5 the mount point. The second field after
-// the separator "-" is the source, which identifies the device if the number is virtual (btrfs).
+// The source identifies the device if the mount's number is virtual (btrfs).
 std::string mount_point_of(const std::string& number) {
-    std::ifstream table("/proc/self/mountinfo");
-    for (std::string line; std::getline(table, line);) {
-        std::istringstream fields(line);
-        std::string id, parent, device, root, point, field, type, source;
-        fields >> id >> parent >> device >> root >> point;
-        while (fields >> field && field != "-") {
-        }
-        fields >> type >> source;
-        const auto facts = source.starts_with('/') ? look_at(source) : std::nullopt;
-        if (device == number ||
+    for (const net::mount_facts& each : net::read_mounts("/proc/self/mountinfo")) {
+        const auto facts = each.source.starts_with('/') ? look_at(each.source) : std::nullopt;
+        if (number_text(each.device) == number ||
             (facts && S_ISBLK(facts->st_mode) && number_text(facts->st_rdev) == number)) {
-            return point;
+            return each.folder;
         }
     }
     return {};
 }
 
 bool is_swap(const struct stat& wanted) {
-    std::ifstream table("/proc/swaps");
-    std::string line;
-    std::getline(table, line);  // skip the header line
-    while (std::getline(table, line)) {
-        const auto facts = look_at(line.substr(0, line.find(' ')));
-        if (facts && same_object(*facts, wanted)) {
-            return true;
-        }
-    }
-    return false;
+    return std::ranges::any_of(net::read_mounts("/proc/swaps"), [&](const net::mount_facts& each) {
+        const auto facts = look_at(each.source);
+        return facts && same_object(*facts, wanted);
+    });
 }
 
 std::string holder_of(const std::string& number) {
