@@ -2,6 +2,7 @@
 #include "plugin/sensor/sensor.hpp"
 
 #include <fmt/core.h>
+#include <libmnl/libmnl.h>
 #include <linux/rtnetlink.h>
 #include <sys/socket.h>
 
@@ -13,12 +14,24 @@
 namespace diskhb::ringd {
 namespace {
 
-owned_fd link_events() {
-    owned_fd made(socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE));
-    const sockaddr_nl groups{AF_NETLINK, 0, 0,
-                             RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR};
-    (void)bind(made.get(), reinterpret_cast<const sockaddr*>(&groups), sizeof groups);
-    return made;
+// Without the events, a lost carrier would show only at the next regular reading.
+std::shared_ptr<mnl_socket> link_events() {
+    mnl_socket* const made = mnl_socket_open2(NETLINK_ROUTE, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    const auto fail = [] {
+        return setup_error(
+            exit_failed,
+            fmt::format("cannot watch the interfaces by netlink: {}; allow AF_NETLINK for diskhbd",
+                        std::generic_category().message(errno)));
+    };
+    if (made == nullptr) {
+        throw fail();
+    }
+    std::shared_ptr<mnl_socket> events(made, mnl_socket_close);
+    if (mnl_socket_bind(made, RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR,
+                        MNL_SOCKET_AUTOPID) != 0) {
+        throw fail();
+    }
+    return events;
 }
 
 }  // namespace
@@ -89,7 +102,7 @@ void sensor::step() {
 bool sensor::has_news() {
     bool has_any = false;
     char ignored = 0;
-    while (recv(events_.get(), &ignored, 1, 0) >= 0 || errno == ENOBUFS) {
+    while (recv(mnl_socket_get_fd(events_.get()), &ignored, 1, 0) >= 0 || errno == ENOBUFS) {
         has_any = true;
     }
     return has_any;

@@ -45,7 +45,7 @@ class sensor {
     const daemon_config& config_;
     net::netlink& kernel_;
     host_reader reader_{kernel_};
-    owned_fd events_;
+    std::shared_ptr<mnl_socket> events_;
     net::neighbour_socket neighbours_;
     net::frame_socket frames_;
     net::ping_socket pings_{net::ip_family::v4};
