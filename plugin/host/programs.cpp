@@ -50,6 +50,8 @@ running_program::running_program(boost::asio::io_context& loop, const program_ca
                                   : "cannot be started: " + why;
 }
 
+bool running_program::has_output() const { return lseek(streams_[1].get(), 0, SEEK_CUR) > 0; }
+
 program_result running_program::finish() {
     child_->abandon();
     result_.output = content_of(fmt::format("/proc/self/fd/{}", streams_[1].get()));

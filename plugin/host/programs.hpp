@@ -36,6 +36,7 @@ class running_program {
     running_program(const running_program&) = delete;
     running_program& operator=(const running_program&) = delete;
 
+    bool has_output() const;
     // Kills the program if it has not ended.
     program_result finish();
 

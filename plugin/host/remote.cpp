@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <deque>
 #include <filesystem>
+#include <future>
 
 namespace diskhb::cli {
 namespace {
@@ -41,7 +43,7 @@ void set_identity(remote_node& remote, const corosync::conf_node& node,
 daemon::program_call ssh_call(const remote_node& node, const std::string& host,
                               const std::vector<std::string>& command) {
     std::vector<std::string> words{"ssh", "-T", "-oBatchMode=yes",
-                                   fmt::format("-oConnectTimeout={}", ssh_timeout.count())};
+                                   fmt::format("-oConnectTimeout={}", node.patience.count())};
     // Proxmox VE keeps the key of each node there, and nowhere else.
     const auto known = "/etc/pve/nodes/" + node.name + "/ssh_known_hosts";
     if (std::error_code ignored; std::filesystem::exists(known, ignored)) {
@@ -70,6 +72,46 @@ daemon::program_result after_greeting(daemon::program_result result) {
             result.problem.empty() || !said.empty()
                 ? fmt::format("ssh did not run diskhb, but answered '{}' {}", said, result.problem)
                 : result.problem};
+}
+
+// The command must run only once. So the other addresses are only tested, all at once, while the
+// first does not answer: a dead node then costs one timeout, and not one for each.
+void run_on_one(remote_node& node, const std::vector<std::string>& command,
+                std::chrono::seconds timeout) {
+    constexpr std::chrono::milliseconds head_start{700};
+    boost::asio::io_context loop;
+    const auto until = std::chrono::steady_clock::now() + timeout;
+    bool has_ended = false;
+    daemon::running_program first(loop, ssh_call(node, node.hosts.front(), command), timeout,
+                                  [&] { has_ended = true; });
+    std::deque<daemon::running_program> tests;
+    const auto test_others = [&] {
+        while (tests.size() + 1 < node.hosts.size()) {
+            tests.emplace_back(loop, ssh_call(node, node.hosts[tests.size() + 1], {"true"}),
+                               timeout);
+        }
+    };
+    loop.run_for(head_start);
+    if (!has_ended && !first.has_output()) {
+        test_others();
+    }
+    while (!has_ended && loop.run_one_until(until) != 0) {
+    }
+    node.result = after_greeting(first.finish());
+    if (node.is_reached()) {
+        return;
+    }
+    test_others();
+    loop.restart();
+    loop.run_for(2 * node.patience);
+    for (std::size_t index = 1; index < node.hosts.size(); ++index) {
+        if (after_greeting(tests[index - 1].finish()).exit_code == 0) {
+            std::swap(node.hosts.front(), node.hosts[index]);
+            node.result = after_greeting(
+                daemon::run_one(ssh_call(node, node.hosts.front(), command), timeout));
+            return;
+        }
+    }
 }
 
 }  // namespace
@@ -109,28 +151,16 @@ void run_on(std::vector<remote_node>& nodes, std::vector<std::string> arguments,
 
 void run_command_on(std::vector<remote_node>& nodes, const std::vector<std::string>& command,
                     std::chrono::seconds timeout) {
-    std::vector<remote_node*> left;
-    for (auto& node : nodes) {
-        left.push_back(&node);
+    if (!daemon::has_program("ssh")) {
+        return;
     }
-    for (std::size_t attempt = 0; !left.empty() && daemon::has_program("ssh"); ++attempt) {
-        std::vector<daemon::program_call> calls;
-        for (const auto* const node : left) {
-            calls.push_back(ssh_call(*node, node->hosts[attempt], command));
-        }
-        auto results = daemon::run_programs(calls, timeout + ssh_timeout);
-        for (std::size_t index = 0; index < left.size(); ++index) {
-            auto& node = *left[index];
-            results[index] = std::exchange(node.result, after_greeting(results[index]));
-            if (node.is_reached()) {
-                std::swap(node.hosts.front(), node.hosts[attempt]);
-            } else if (attempt != 0) {
-                node.result = results[index];  // the failure with the name says most
-            }
-        }
-        std::erase_if(left, [&](const remote_node* node) {
-            return node->is_reached() || node->hosts.size() == attempt + 1;
-        });
+    std::vector<std::future<void>> runs;
+    for (auto& node : nodes) {
+        runs.push_back(std::async(std::launch::async, run_on_one, std::ref(node),
+                                  std::cref(command), timeout + ssh_timeout));
+    }
+    for (auto& each : runs) {
+        each.get();
     }
 }
 

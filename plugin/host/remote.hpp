@@ -19,6 +19,7 @@ struct remote_node {
     // Shell commands that fail on any other host. The second is needed only if ssh is given a name.
     std::string is_of_cluster = "true";
     std::string has_address = "true";
+    std::chrono::seconds patience = ssh_timeout;  // for a connection
 
     bool is_reached() const { return result.exit_code != ssh_failed; }
     // The problem of the last run, in the words of diskhb if it has given any. Throws it as a

@@ -243,7 +243,12 @@ void print_plan(const setup_command& command, const plan_facts& input,
                                  fmt::join(nodes, ", "))},
                     "# ");
     }
-    print_lines(output.changed ? output.price : word_list{"There is nothing to change."}, "# ");
+    const auto absent =
+        input.cluster.votes && !command.remove ? missing_members(input.cluster) : "";
+    print_lines(output.changed   ? output.price
+                : absent.empty() ? word_list{"There is nothing to change."}
+                                 : word_list{"The members need no change, but " + absent + "."},
+                "# ");
     print_notes(output, "# ! ");
     print_lines(command.is_repair() && !output.changed ? how_to_add_node(input) : word_list(),
                 "# ");
@@ -272,6 +277,13 @@ std::vector<remote_node> plan_on_others(const setup_command& command, const plan
                                         word_list& ssh_notes) {
     auto nodes = other_nodes(input.conf);
     if (command.remove ? command.all : !command.local && command.shell.empty()) {
+        // A node that is no member is probably off, and its repair should not wait for that.
+        for (auto& node : nodes) {
+            if (input.cluster.votes && command.is_repair() &&
+                !input.cluster.votes->members.contains(node.node_id)) {
+                node.patience = std::chrono::seconds(2);
+            }
+        }
         auto unmeasured = command;
         unmeasured.seconds = 0;
         run_on(nodes, joined(arguments_of(unmeasured), {"--local", "--json"}),
