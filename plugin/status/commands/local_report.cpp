@@ -146,6 +146,14 @@ class report_collector {
         plan(name, std::move(words), exit_failed);
     }
 
+    // With --reverse, the limit keeps the newest lines.
+    void plan_journal(const std::string& name, unsigned lines, word_list matches) {
+        matches.insert(matches.begin(), {"journalctl", "--output=short-iso-precise",
+                                         fmt::format("--since=-{}h", options_.hours), "--reverse",
+                                         fmt::format("--lines={}", lines)});
+        plan(name, std::move(matches));
+    }
+
     void plan_host() {
         plan("versions.txt", {"sh", "-c",
                               "exec 2>&1; \"$0\" --version; corosync -v; pacemakerd --version; cat "
@@ -154,20 +162,15 @@ class report_collector {
         plan("network.txt",
              {"sh", "-c", "ip -s address && ip route show table all && ip rule && tc qdisc"});
         plan("disks.txt", {"lsblk", "--output", "NAME,MAJ:MIN,SIZE,RO,TYPE,TRAN,STATE,GROUP,MODE"});
-        const auto since = fmt::format("--since=-{}h", options_.hours);
-        // With --reverse, the limit keeps the newest lines.
-        plan("journal.log", {"journalctl", "--output=short-iso-precise", since, "--reverse",
-                             "--lines=20000", "--unit=diskhb*", "--unit=corosync"});
+        plan_journal("journal.log", 20000, {"--unit=diskhb*", "--unit=corosync"});
         // Not Pacemaker's own file, which has each change of the CIB with its passwords.
-        plan("pacemaker.log", {"journalctl", "--output=short-iso-precise", since, "--reverse",
-                               "--lines=20000", "--unit=pacemaker", "--unit=sbd"});
+        plan_journal("pacemaker.log", 20000, {"--unit=pacemaker", "--unit=sbd"});
         // No name tells which parameter of an agent is secret.
         plan("cib.xml", {"sh", "-c", "cibadmin --query --scope configuration 2>&1 | sed -E \"$0\"",
                          R"sed(/<crm_config>/,/<\/crm_config>/b
 /<expression | name="(target-role|is-managed|resource-stickiness|standby)"/b
 s/ value="[^"]*"/ value="(removed)"/)sed"});
-        plan("kernel.log", {"journalctl", "--output=short-iso-precise", since, "--reverse",
-                            "--lines=2000", "_TRANSPORT=kernel"});
+        plan_journal("kernel.log", 2000, {"_TRANSPORT=kernel"});
     }
 
     void plan_corosync() {

@@ -287,8 +287,19 @@ void look_at_services(const host_config& config, setup_check_facts& input) {
     }
 }
 
-// stat() on a file hangs with its storage, and only another process can be left behind in it.
-void refuse_hanging(const host_config& config) {
+// stat() on a file hangs with its storage. diskhbd knows of that at once; without it, another
+// process must try, since only that can be left behind.
+void refuse_hanging(const host_config& config, const control::ring_daemon_status& status) {
+    const auto refuse = [](const std::string& volume) {
+        throw setup_error(exit_volume, volume +
+                                           ": does not respond, so this node was not checked; "
+                                           "repair the storage");
+    };
+    for (const auto& ring : status.rings) {
+        if (ring.io_pending_ms >= stall_ms_max && !ring.volume.starts_with("/dev/")) {
+            refuse(ring.volume);
+        }
+    }
     std::vector<daemon::program_call> calls;
     for (const auto& volume : config.shared_volumes()) {
         if (!volume.starts_with("/dev/")) {
@@ -298,9 +309,7 @@ void refuse_hanging(const host_config& config) {
     const auto results = daemon::run_programs(calls, std::chrono::seconds(8));
     for (std::size_t index = 0; index < calls.size(); ++index) {
         if (!results[index].exit_code && daemon::has_program("test")) {
-            throw setup_error(exit_volume, calls[index].words.back() +
-                                               ": does not respond, so this node was not checked; "
-                                               "repair the storage");
+            refuse(calls[index].words.back());
         }
     }
 }
@@ -327,7 +336,6 @@ qdevice_unit find_qdevice_unit() {
 }
 
 setup_check_facts survey_node(const host_config& config, const std::string& socket, bool is_watch) {
-    refuse_hanging(config);
     setup_check_facts input;
     input.conf = daemon::read_node_file(config.corosync_conf);
     input.ring_links = config.links();
@@ -338,6 +346,7 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     input.has_master = config.corosync_conf == corosync_path_default &&
                        exists_anywhere({corosync::proxmox_master_path});
     auto answers = ask_here(config, input.conf, socket);
+    refuse_hanging(config, answers.cluster.daemon);
     input.status = std::move(answers.daemon.status);
     input.status_problem = answers.daemon.problem;
     input.status_absence = answers.daemon.why;

@@ -481,6 +481,16 @@ class cluster_judge {
         return is_cut_off(node_id, by_ring) && !does_ring_stand_back() ? not_known : "ok";
     }
 
+    // Nothing shows that the network is why a node is silent on both paths. When it returns, knet
+    // needs some pings to find it, and diskhbd knows whether that takes too long.
+    bool may_stand_still(std::uint32_t node_id, std::uint32_t missed_by) const {
+        const auto paths = node_paths(picture_.daemon);
+        const auto path = std::ranges::find(paths, node_id, &control::node_path_status::node);
+        return is_silent(node_id) ||
+               (missed_by == picture_.local_node_id && path != paths.end() && path->lost &&
+                !path->lost->network && faults_.reach(missed_by, node_id, by_ring) == answer::no);
+    }
+
     void judge_network(member& row) {
         const auto missing = where(row.node, by_network, answer::no);
         const bool is_carried = std::ranges::any_of(missing, [&](auto other) {
@@ -501,11 +511,9 @@ class cluster_judge {
             row.network = is_witness ? way_state::ok : way_state::faulty;
             return;
         }
-        // Nothing shows that the network is why a node is silent on both paths.
-        const bool are_silent = !missing.empty() && std::ranges::all_of(missing, [&](auto other) {
-            return is_silent(other);
-        });
-        if (are_silent && !is_carried) {
+        if (!is_carried && std::ranges::all_of(missing, [&](auto other) {
+                return may_stand_still(row.node, other) || may_stand_still(other, row.node);
+            })) {
             return;
         }
         const auto what =

@@ -24,12 +24,16 @@ constexpr std::chrono::seconds membership_timeout{5};
 constexpr std::chrono::milliseconds services_timeout{3000};
 constexpr std::chrono::milliseconds history_timeout{20000};
 
+// Corosync passes no message until it has dropped a member that is silent on both paths.
+constexpr std::chrono::milliseconds stall_suspected{600};
+
 // Asks all members of the process group for their views of the cluster, and collects the replies.
 class question {
   public:
     question(const host_config& config, const std::string& socket, std::chrono::seconds for_checks,
              const watch::record_span& span)
-        : span_(span),
+        : socket_(socket),
+          span_(span),
           for_checks_(for_checks),
           with_checks_(for_checks.count() != 0),
           session_({config, socket, std::chrono::milliseconds(100), true}, handlers()) {
@@ -38,6 +42,11 @@ class question {
 
     cluster_picture ask() {
         session_.run();
+        if (token_ == 0 && silent_ != 0) {
+            throw setup_error(exit_no_daemon,
+                              fmt::format("Corosync waits for {}, which is silent; ask again later",
+                                          watch::name_of_node(silent_, session_.names())));
+        }
         if (token_ == 0) {
             throw setup_error(exit_no_daemon,
                               fmt::format("Corosync has not responded for {} s; is it running?",
@@ -96,7 +105,33 @@ class question {
                note != picture_.notes.end() && !note->second.check;
     }
 
+    // 0 if there is none.
+    std::uint32_t silent_member() const {
+        const auto status = ring_status_if_any(socket_).value_or(control::ring_daemon_status());
+        const auto paths = status.peers.value_or(control::peers_status()).paths;
+        for (const std::uint32_t node_id : session_.state().members) {
+            const auto is = [&](bool is_silent) {
+                return any_ring_shows(status, node_id, [&](const auto&, const auto& entry) {
+                    return (entry.state == "silent") == is_silent;
+                });
+            };
+            if (is(true) && !is(false) && std::ranges::none_of(paths, [&](const auto& each) {
+                    return each.node == node_id && each.network_answers;
+                })) {
+                return node_id;
+            }
+        }
+        return 0;
+    }
+
     void look() {
+        if (steady::now() >= suspect_at_) {
+            silent_ = silent_member();
+            suspect_at_ = steady::now() + stall_suspected;
+        }
+        if (silent_ != 0) {
+            return session_.stop();
+        }
         const auto waited = steady::now() - since_;
         const auto& members = session_.agent().members();
         if (token_ == 0) {
@@ -134,6 +169,7 @@ class question {
         }
     }
 
+    const std::string socket_;
     const watch::record_span span_;
     record_collector records_{drill::record_request()};
     const std::chrono::seconds for_checks_;
@@ -143,6 +179,8 @@ class question {
     std::set<corosync::group_member> answered_;
     steady::time_point since_ = steady::now();
     std::uint64_t token_ = 0;
+    steady::time_point suspect_at_ = since_ + stall_suspected;
+    std::uint32_t silent_ = 0;
 };
 
 // Returns "all" if `reached` contains every node other than `node_id`; otherwise lists the missing

@@ -292,6 +292,19 @@ TEST_F(protection_test, blames_no_storage_for_a_member_that_is_silent_on_the_net
                                        Not(HasSubstr("storage"))));
 }
 
+TEST_F(protection_test, blames_no_network_for_a_member_that_stands_still) {
+    silence(4);
+    cut(4, &watch::node_view::on_network);
+    stop_watches();
+    EXPECT_THAT(text(), Not(HasSubstr("repair the network")));
+    picture_.views[1].heard.push_back(4);
+    EXPECT_THAT(text(), HasSubstr("repair the network"));
+    auto& path = picture_.daemon.paths.emplace().nodes.emplace_back();
+    path.node = 4;
+    path.lost.emplace();
+    EXPECT_THAT(text(), Not(HasSubstr("repair the network"))) << "knet has yet to find it again";
+}
+
 TEST_F(protection_test, ends_with_the_last_outage) {
     picture_.story.last_outage = "an outage";
     EXPECT_THAT(text(), testing::AllOf(StartsWith("protected: cluster tide"),
