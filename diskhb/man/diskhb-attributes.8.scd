@@ -34,7 +34,7 @@ It has two capabilities. CAP_DAC_OVERRIDE opens the sockets and the shared memor
 to their accounts. CAP_NET_ADMIN deletes the virtual IP. The unit opens no IP socket and no volume.
 
 To do without it, run *systemctl mask --now diskhb-attributes*. The ring and the quorum disk do not need it, but the node
-then has no attributes and no cleanup, and its history lacks the fencings.
+then has no attributes and no cleanup, and its history lacks the fencings and the stopped resources.
 
 # UPGRADE FROM 0.6.0
 

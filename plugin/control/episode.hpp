@@ -33,11 +33,13 @@ enum class episode_kind {
     ring_stands_back,  // between `node` and `others`
     standby,           // of `node`
     fencing,           // of `node`, by `others`: from the request to the result
+    // A further consequence.
+    resources_stopped,  // by Pacemaker on `node`, during one of the faults
 };
 BOOST_DESCRIBE_ENUM(episode_kind, unknown, nic_failed, network_split, network_faulty, volume_lost,
                     daemon_silent, node_lost, links_down, quorum_lost, node_left, on_ring,
                     duplicates, peers_on_ring, relay, ring_closed, ring_stands_back, standby,
-                    fencing)
+                    fencing, resources_stopped)
 
 enum class episode_reason {
     unknown,
@@ -84,6 +86,9 @@ enum class episode_end {
 };
 BOOST_DESCRIBE_ENUM(episode_end, unknown, over, failed, superseded)
 
+// A fault that returns within this time has not been over. After that, its outage never changes.
+inline constexpr std::int64_t relapse_ms = 30'000;
+
 // Times are Unix times by the clock of the node that tells them.
 struct episode {
     std::string id{};  // unique on its node; a later copy replaces an earlier one
@@ -95,6 +100,7 @@ struct episode {
     // network_faulty: its figure. volume_lost and a failed fencing: the error. standby, and
     // `deadline`: the resources that have not stopped. relay: why services cannot count on it.
     // `not_ours`: the program that has asked. node_lost: why the ring did not keep it.
+    // resources_stopped: their names.
     std::string detail{};
     std::int64_t began_ms = 0;
     std::optional<std::int64_t> ended_ms{};  // missing while it is in force
@@ -105,7 +111,7 @@ struct episode {
     std::optional<std::int64_t> deadline_at_ms{};
     // links_down: `token` + `consensus`. standby, `deadline`, `time_limit`: the limit in force.
     std::int64_t limit_ms = 0;
-    // One that returns within minutes is continued, so that a flapping NIC is one episode.
+    // One that returns within `relapse_ms` is continued, so that a flapping NIC is one episode.
     std::uint32_t times = 1;
     std::int64_t last_began_ms = 0;
     std::int64_t longest_ms = 0;  // of the times that have ended

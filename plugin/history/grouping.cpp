@@ -8,8 +8,7 @@
 namespace diskhb::history {
 namespace {
 
-constexpr std::int64_t effect_ms = 15'000;    // by which an effect may miss its cause
-constexpr std::int64_t relapse_ms = 300'000;  // as diskhbd continues an episode
+constexpr std::int64_t effect_ms = 15'000;  // by which an effect may miss its cause
 constexpr std::int64_t boot_ms = 900'000;
 // Corosync misses a fenced node only after `token` + `consensus`.
 constexpr std::int64_t missed_within_ms = 120'000;
@@ -72,7 +71,7 @@ class outage_scope {
         const auto is_of_other = [&](const auto& each) {
             return each.first == next.kind && each.second != next.node;
         };
-        return next.began_ms <= until_ms_ + relapse_ms &&
+        return next.began_ms <= until_ms_ + control::relapse_ms &&
                std::ranges::none_of(faults_, is_of_other);
     }
 
@@ -171,6 +170,7 @@ role role_of(kind what) {
         case kind::links_down:
         case kind::quorum_lost:
         case kind::node_left:
+        case kind::resources_stopped:
         case kind::unknown:
             break;
     }

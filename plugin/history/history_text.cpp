@@ -16,14 +16,26 @@ std::string outage_line(const control::outage_output& told) {
 }
 
 std::string history_text(const control::history_output& output) {
+    constexpr std::ptrdiff_t repeats_shown = 5;
     std::vector<std::string> paragraphs;
-    for (const auto& each : output.outages) {
-        auto& text = paragraphs.emplace_back(outage_line(each) + "\n");
-        auto previous_ms = each.began_ms;
-        for (const auto& step : each.steps) {
+    for (auto each = output.outages.begin(); each != output.outages.end();) {
+        auto& text = paragraphs.emplace_back(outage_line(*each) + "\n");
+        auto previous_ms = each->began_ms;
+        for (const auto& step : each->steps) {
             text += fmt::format("  {}  {}\n", clock_text(step.time_ms, previous_ms), step.text);
             previous_ms = step.time_ms;
         }
+        // The summary has the nodes, the cause and the outcome.
+        const auto other = std::find_if(each, output.outages.end(), [&](const auto& earlier) {
+            return earlier.summary != each->summary;
+        });
+        if (other - each <= repeats_shown) {
+            ++each;
+            continue;
+        }
+        text += fmt::format("  The same happened {} times before, first at {}; --json has each.\n",
+                            other - each - 1, date_text(std::prev(other)->began_ms));
+        each = other;
     }
     paragraphs.emplace_back(
         output.outages.empty()

@@ -413,6 +413,32 @@ void put_fencings_first(fact_list& facts) {
     }
 }
 
+// The others know less of why an interface has failed than its node does.
+void take_own_reasons(fact_list& run) {
+    for (auto& each : run) {
+        const auto is_own = [&](const fact& own) {
+            return is_own_word(own) && own.network == each.network && own.meets(each);
+        };
+        const auto agrees = [&](const fact& own) {
+            return is_own(own) && own.reason == each.reason;
+        };
+        if (const auto own = std::ranges::find_if(run, is_own);
+            own != run.end() && std::ranges::none_of(run, agrees)) {
+            each.reason = own->reason;
+        }
+    }
+}
+
+// Only the node itself knows all that its relay lacks.
+void drop_hearsay_of_relays(fact_list& run) {
+    const fact_list all = run;
+    std::erase_if(run, [&](const fact& each) {
+        return !is_own_word(each) && std::ranges::any_of(all, [&](const fact& own) {
+            return is_own_word(own) && own.others == each.others && own.meets(each);
+        });
+    });
+}
+
 template <class Key>
 std::vector<fact_list> runs_by(fact_list told, Key key_of) {
     std::map<std::invoke_result_t<Key, const fact&>, fact_list> alike;
@@ -469,12 +495,22 @@ merged_records merge(const std::vector<control::node_record>& records,
         return std::tuple(each.kind, each.kind == kind::ring_closed ? 0 : subject(each),
                           each.has_ended(episode_end::failed));
     };
-    const auto exactly = [&](const fact& each) { return std::pair(subject(each), each.network); };
+    const auto exactly = [&](const fact& each) {
+        const bool is_relay = each.kind == kind::relay;
+        return std::tuple(subject(each), each.network, is_relay ? each.others : node_list(),
+                          is_relay && each.detail.empty(),
+                          each.kind == kind::nic_failed ? each.reason : reason::unknown);
+    };
     for (auto& run : runs_by(std::exchange(merged.facts, {}), roughly)) {
         if (run.front().kind == kind::ring_closed) {
             readdress_closings(run);
+        } else if (run.front().kind == kind::relay) {
+            drop_hearsay_of_relays(run);
         }
         rename_networks(run);
+        if (run.front().kind == kind::nic_failed) {
+            take_own_reasons(run);
+        }
         for (const auto& same : runs_by(std::move(run), exactly)) {
             merged.facts.push_back(join(same, view));
         }

@@ -140,6 +140,10 @@ class story_writer {
                        : is_ours(action)
                            ? fmt::format("diskhb had {} fenced{}", who(action), times_text(action))
                            : fmt::format("{} was fenced{}", who(action), times_text(action));
+            case kind::quorum_lost:
+                return who(action) + " lost quorum";
+            case kind::resources_stopped:
+                return fmt::format("Pacemaker stopped {} on {}", action.detail, who(action));
             case kind::unknown:
             case kind::nic_failed:
             case kind::network_split:
@@ -147,7 +151,6 @@ class story_writer {
             case kind::volume_lost:
             case kind::daemon_silent:
             case kind::links_down:
-            case kind::quorum_lost:
             case kind::on_ring:
             case kind::duplicates:
             case kind::peers_on_ring:
@@ -183,6 +186,7 @@ class story_writer {
     bool is_later_fault(const topic& each) const {
         const bool is_first = std::ranges::any_of(first_, [&](const topic& first) {
             return (first.kind == each.kind || each.kind == kind::node_lost) &&
+                   (each.kind != kind::nic_failed || first.reason == each.reason) &&
                    has(first.nodes, each.node);
         });
         return role_of(each.kind) == role::fault && !is_first &&
@@ -225,8 +229,14 @@ class story_writer {
         add_once(parts, later_faults_text());
         add_once(parts, is_false_alarm() ? "no fault was found" : "");
         add_once(parts, has_acted() ? carrier_text() : "");
-        for (const auto& each : topics_) {
-            add_once(parts, parts.size() <= deeds_max ? deed_text(each) : "");
+        // What follows for the services must not take the place of a fencing.
+        for (const bool of_services : {false, true}) {
+            const auto parts_max = of_services ? parts.size() + deeds_max : deeds_max;
+            for (const auto& each : topics_) {
+                const bool is_due = of_services == (each.kind == kind::quorum_lost ||
+                                                    each.kind == kind::resources_stopped);
+                add_once(parts, is_due && parts.size() <= parts_max ? deed_text(each) : "");
+            }
         }
         add_once(parts, has_acted() ? "" : "diskhb took no action");
         if (!outage_.is_in_force && outage_.is_end_known && !has_any(kind::node_lost) &&
@@ -252,20 +262,24 @@ class story_writer {
             return nodes +
                    " fell silent because of its fencing, and then dropped out of the cluster";
         }
-        if (lost.is_death()) {
-            return fault_text(lost, names_, tense::past) +
-                   (lost.reason == reason::fell_silent ? " at once, and then dropped out of the "
-                                                         "cluster: a crash, a loss of power, or "
-                                                         "a loss of both connections"
-                                                       : ", while the host kept running");
+        const auto told = fault_text(lost, names_, tense::past);
+        if (lost.reason == reason::fell_silent) {
+            // A witness that is then lost itself may have been the one that was cut off.
+            return fmt::format(
+                "{} at once, and then dropped out of the cluster{}: a crash, a loss of power, or a "
+                "loss of both connections",
+                told,
+                lost.has_ended(control::episode_end::over)
+                    ? ""
+                    : ", as seen from " + list_text(lost.tellers, names_));
         }
         if (lost.reason != reason::kept_out) {
-            return fmt::format("{} dropped out of the cluster, as seen from {}{}", nodes,
-                               list_text(lost.tellers, names_), in_brackets(lost.detail));
+            return told +
+                   (lost.is_death() ? ", while the host kept running" : in_brackets(lost.detail));
         }
         return fmt::format(
-            "{} dropped out of the cluster: still running, but without a network to {}, and {}",
-            nodes, lost.others.empty() ? "the others" : list_text(lost.others, names_),
+            "{}: still running, but without a network to {}, and {}", told,
+            lost.others.empty() ? "the others" : list_text(lost.others, names_),
             has_any(kind::ring_closed) ? "diskhb had closed the ring" : "without the ring");
     }
 
@@ -331,8 +345,8 @@ class story_writer {
             case kind::links_down:
                 return links_text(what);
             case kind::quorum_lost:
-                return who(what) + " lost quorum";
             case kind::node_left:
+            case kind::resources_stopped:
                 return deed_text(what);
             case kind::on_ring:
                 return fmt::format("the ring took over Corosync's traffic {}", between);
@@ -420,6 +434,7 @@ class story_writer {
             case kind::peers_on_ring:
             case kind::relay:
             case kind::fencing:
+            case kind::resources_stopped:
                 break;
         }
         return {};
@@ -430,7 +445,7 @@ class story_writer {
         if (what.times > 1) {
             return fmt::format("; {} times, the last from {}{}", what.times,
                                clock_text(what.last_began_ms, what.began_ms),
-                               what.kind == kind::fencing
+                               what.kind == kind::fencing || what.kind == kind::resources_stopped
                                    ? ""
                                    : ", each for up to " + length_text(what.at_most_ms));
         }

@@ -282,6 +282,7 @@ class present_writer {
             case kind::duplicates:
             case kind::peers_on_ring:
             case kind::fencing:
+            case kind::resources_stopped:
                 break;
         }
         return {};

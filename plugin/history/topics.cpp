@@ -26,12 +26,12 @@ void take_end(topic& to, const fact& from) {
 
 std::vector<topic> fold_times(std::span<const fact> facts) {
     std::vector<topic> all;
-    using outcome = std::tuple<std::optional<control::episode_end>, bool, node_list>;
+    using outcome = std::tuple<std::optional<control::episode_end>, std::string, node_list>;
     std::map<std::tuple<kind, reason, std::uint32_t, std::string, outcome>, std::size_t> places;
     for (const auto& each : facts) {
         const bool is_relay = each.kind == kind::relay;
         const outcome result{each.kind == kind::fencing ? each.end : std::nullopt,
-                             is_relay && !each.detail.empty(),
+                             is_relay || each.kind == kind::resources_stopped ? each.detail : "",
                              is_relay ? each.others : node_list()};
         const auto [place, is_new] = places.try_emplace(
             {each.kind, each.reason, each.node, each.network, result}, all.size());
@@ -40,8 +40,15 @@ std::vector<topic> fold_times(std::span<const fact> facts) {
             continue;
         }
         auto& known = all[place->second];
-        // What goes on after a node has lost sight of it has not begun again.
-        const bool goes_on = known.has_ended(control::episode_end::unknown);
+        // What goes on after a node has lost sight of it has not begun again. A node has been a
+        // member before it is lost, and has had quorum; one that has rejoined was seen to be sound.
+        const bool goes_on =
+            known.has_ended(control::episode_end::unknown) && each.kind != kind::node_lost &&
+            each.kind != kind::quorum_lost && std::ranges::none_of(facts, [&](const fact& lost) {
+                return lost.kind == kind::node_lost && lost.has_ended(control::episode_end::over) &&
+                       lost.until_ms > known.until_ms &&
+                       lost.until_ms < each.began_ms - together_ms;
+            });
         known.times = std::min(known.times + each.times - (goes_on ? 1 : 0), 1U << 30U);
         known.last_began_ms = known.times == 1 ? known.began_ms : each.last_began_ms;
         take_end(known, each);
@@ -84,9 +91,21 @@ bool is_mirror_image(const topic& lost, const std::vector<topic>& all) {
             return each.kind == kind::node_lost && each.node == teller && each.meets(lost);
         });
     };
-    return lost.kind == kind::node_lost && !is_blamed(lost.node) &&
-           std::ranges::all_of(
-               lost.tellers, [&](auto teller) { return is_lost_too(teller) && is_blamed(teller); });
+    const auto is_fenced = [&](std::uint32_t node_id) {
+        return std::ranges::any_of(all, [&](const topic& each) {
+            return each.node == node_id && each.is_fenced() && each.meets(lost, together_ms);
+        });
+    };
+    if (lost.kind != kind::node_lost) {
+        return false;
+    }
+    // The winner of a race to fence has not dropped out, even if the fault was its own.
+    if (!is_fenced(lost.node) && std::ranges::all_of(lost.tellers, is_fenced)) {
+        return true;
+    }
+    return !is_blamed(lost.node) && std::ranges::all_of(lost.tellers, [&](auto teller) {
+        return is_lost_too(teller) && is_blamed(teller);
+    });
 }
 
 // The others cannot tell such a node from a dead one.

@@ -87,7 +87,8 @@ std::string loss_text(const topic& lost, const watch::node_names& names) {
     }
     return lost.reason == reason::corosync_ended
                ? fmt::format("Corosync crashed or hung on {}", who)
-               : who + " dropped out of the cluster";
+               : fmt::format("{} dropped out of the cluster, as seen from {}", who,
+                             list_text(lost.tellers, names));
 }
 
 std::string limit_text(const control::episode& action, const char* key) {
@@ -190,6 +191,7 @@ std::string fault_text(const topic& fault, const watch::node_names& names, tense
         case kind::ring_stands_back:
         case kind::standby:
         case kind::fencing:
+        case kind::resources_stopped:
             break;
     }
     return loss_text(fault, names);

@@ -321,6 +321,7 @@ add_lab_test(STREAMS 900 watch/test_status.py)
 # The long version runs under load for ten minutes, and then makes a hundred cuts.
 add_lab_test(STREAMS 5400 watch/test_watch.py)
 add_lab_test(WAITS 400 history/test_history.py IN ring)
+add_lab_test(PACEMAKER 600 history/test_incident.py IN tools)
 add_lab_test(STREAMS 1200 drill/test_drill.py)
 add_lab_test(STREAMS 300 drill/test_drill_ipv6.py)
 add_lab_test(STREAMS 300 drill/test_drill_timer.py IN smoke)

@@ -40,7 +40,34 @@ std::string shown_as(const std::string& resource) {
     return fmt::format("resources//resource[@id='{0}' or starts-with(@id,'{0}:')]", resource);
 }
 
+rules::last_action::kind kind_of(const xml_node& operation) {
+    using enum rules::last_action::kind;
+    const auto name = operation["operation"];
+    const bool is_pending = operation["op-status"] == "-1";
+    // 8 is OCF_RUNNING_PROMOTED.
+    const bool is_done = operation["op-status"] == "0" &&
+                         (operation["rc-code"] == "0" || operation["rc-code"] == "8");
+    if (name == "stop") {
+        return is_pending ? stops : is_done ? stopped : other;
+    }
+    if (name == "start") {
+        return is_pending ? starts : is_done ? started : other;
+    }
+    // A probe that is pending shows nothing yet, and a guest that migrates is not stopped.
+    return name != "migrate_to" && (is_done || (is_pending && name != "monitor")) ? runs : other;
+}
+
 }  // namespace
+
+std::vector<rules::last_action> last_actions_in(const xml_node& cib, std::uint32_t node_id) {
+    std::vector<rules::last_action> found;
+    for (const xml_node& each :
+         cib.all(resources_on(node_id) + "[@class!='stonith'][not(@provider='diskhb')]/lrm_rsc_op"
+                                         "[@id=concat(../@id,'_last_0')]")) {
+        found.push_back({each.values("../@id").at(0), kind_of(each), each["transition-key"]});
+    }
+    return found;
+}
 
 std::multimap<std::string, std::string> virtual_addresses_in(const xml_node& cib) {
     std::multimap<std::string, std::string> found;

@@ -8,9 +8,13 @@
 
 #include "plugin/pacemaker/cib/xml.hpp"
 #include "plugin/pacemaker/policy/outage_cleanup.hpp"
+#include "plugin/pacemaker/policy/stop_episodes.hpp"
 #include "plugin/pacemaker/policy/stranded_address.hpp"
 
 namespace diskhb::model {
+
+// Without fence devices and diskhb's own agents.
+std::vector<rules::last_action> last_actions_in(const xml_node& cib, std::uint32_t node_id);
 
 // The resources that may be virtual IPs, by their addresses.
 std::multimap<std::string, std::string> virtual_addresses_in(const xml_node& cib);

@@ -66,6 +66,10 @@ void action_reporter::step(const diskhbd_link* diskhbd) {
         }
         remember();
     }
+    if (const auto& latest = view_.latest();
+        std::exchange(query_, latest.number) != latest.number) {
+        stops_.step(view_.own_id(), model::last_actions_in(latest.cib, view_.own_id()), now_ms);
+    }
     send(diskhbd);
 }
 
@@ -77,7 +81,9 @@ void action_reporter::send(const diskhbd_link* diskhbd) {
     if (std::exchange(contact_since_, since) != since) {
         sender_.send_all_again();
     }
-    if (const auto& episodes = episodes_.memory().episodes; !episodes.empty()) {
+    auto episodes = stops_.episodes();
+    std::ranges::copy(episodes_.memory().episodes, std::back_inserter(episodes));
+    if (!episodes.empty()) {
         sender_.step(episodes, diskhbd != nullptr ? diskhbd->socket() : control_socket_default);
     }
 }

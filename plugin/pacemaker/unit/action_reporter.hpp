@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Tells the journal and diskhbd of fencings, as rules::action_episodes finds them.
-// Main thread only.
+// Tells the journal and diskhbd of fencings, as rules::action_episodes finds them, and diskhbd of
+// the resources that Pacemaker stops. Main thread only.
 #pragma once
 
 #include "plugin/pacemaker/policy/action_episodes.hpp"
@@ -27,6 +27,8 @@ class action_reporter {
     const pacemaker_view& view_;
     fencing_reader reader_;
     rules::action_episodes episodes_;
+    rules::stop_episodes stops_;
+    unsigned long query_ = 0;  // the last that stops_ has seen
     episode_sender sender_;
     moment contact_since_{0};  // with diskhbd, when all episodes were last sent
     rules::action_memory remembered_;

@@ -35,6 +35,7 @@ bool supersedes(const sighting& later, const sighting& gone) {
         case ring_stands_back:
         case standby:
         case fencing:
+        case resources_stopped:
             break;
     }
     return false;

@@ -76,21 +76,30 @@ void episode_list::follow_clock(const clock_reading& now) {
 bool episode_list::is_repeat(const entry& last, const sighting& seen) const {
     // Each loss of a node is a change of the membership, and may cost a fencing.
     if (seen.kind == episode_kind::node_lost ||
-        seen.since.count() - last.ended_ms.value_or(0) > continues_within.count()) {
+        seen.since.count() - last.ended_ms.value_or(0) > control::relapse_ms) {
         return false;
     }
+    const auto any = [&](const auto& passes) { return std::ranges::any_of(entries_, passes); };
     if (last.end == episode_end::unknown) {
-        return true;
+        // A node that has rejoined in between has been seen without it.
+        return seen.kind != episode_kind::quorum_lost && !any([&](const entry& each) {
+                   return each.kind == episode_kind::node_lost && each.end == episode_end::over &&
+                          each.ended_ms > last.ended_ms;
+               });
     }
-    if (seen.kind == episode_kind::relay) {
-        return last.detail.empty() && seen.detail.empty();
+    // What follows from a new fault belongs to another outage.
+    if (seen.kind > episode_kind::node_lost && !any([&](const entry& each) {
+            return each.kind < episode_kind::node_lost && each.is_in_force() &&
+                   each.began_ms <= last.ended_ms;
+        })) {
+        return false;
     }
     if (seen.kind == episode_kind::ring_closed) {
         return last.reason == seen.reason;
     }
     const bool is_of_node =
         seen.kind == episode_kind::nic_failed || seen.kind == episode_kind::volume_lost;
-    return !is_of_node || std::ranges::none_of(entries_, [&](const entry& each) {
+    return !is_of_node || !any([&](const entry& each) {
         return each.kind == last.kind && each.node != last.node &&
                each.last_began_ms < last.ended_ms &&
                each.ended_ms.value_or(INT64_MAX) > last.last_began_ms;
@@ -158,9 +167,20 @@ void episode_list::take_request(const control::json& request, const clock_readin
     }
 }
 
+// Planned stops would crowd the outages out of the record.
+bool episode_list::follows_fault(const control::episode& stop) const {
+    constexpr std::int64_t notices_within_ms = 15'000;
+    return std::ranges::any_of(entries_, [&](const entry& each) {
+        return each.kind <= episode_kind::node_lost && each.began_ms <= stop.ended_ms &&
+               each.ended_ms.value_or(INT64_MAX) >= stop.began_ms - notices_within_ms;
+    });
+}
+
 void episode_list::take_told(control::episode told, episode_time now) {
-    if (told.kind != episode_kind::fencing || told.id.empty() || told.id.size() > id_bytes_most ||
-        printable(told.id) != told.id || told.id.starts_with(incarnation_)) {
+    const bool is_stop = told.kind == episode_kind::resources_stopped;
+    if ((told.kind != episode_kind::fencing && !is_stop) || told.id.empty() ||
+        told.id.size() > id_bytes_most || printable(told.id) != told.id ||
+        told.id.starts_with(incarnation_)) {
         return;
     }
     told.network = bounded(told.network);
@@ -168,6 +188,9 @@ void episode_list::take_told(control::episode told, episode_time now) {
     told.others.resize(std::min(told.others.size(), others_most));
     told.last_began_ms = std::max(told.last_began_ms, told.began_ms);
     shift_times(told, -unix_less_steady_ms_.value_or(0));
+    if (is_stop && !follows_fault(told)) {
+        return;
+    }
     const auto known = std::ranges::find(entries_, told.id, &control::episode::id);
     const auto others_in_force = std::ranges::count_if(entries_, [&](const entry& each) {
         return each.told_at && each.is_in_force() && each.id != told.id;

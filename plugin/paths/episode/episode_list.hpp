@@ -21,7 +21,6 @@ class episode_list {
     static constexpr std::size_t id_bytes_most = 64;
     static constexpr std::size_t text_bytes_most = 200;
     static constexpr std::size_t others_most = 64;
-    static constexpr episode_time continues_within{300'000};
     // diskhb-attributes repeats those in force every 2 s, and ends without a last word.
     static constexpr episode_time untold_most{15'000};
 
@@ -47,6 +46,7 @@ class episode_list {
     bool is_repeat(const entry& last, const sighting& seen) const;
     entry& entry_for(const sighting& seen);
     void take(const sighting& seen);
+    bool follows_fault(const control::episode& stop) const;
     void take_told(control::episode told, episode_time now);
     entry& append(entry fresh);
 

@@ -21,9 +21,10 @@ std::optional<episode_time> silence_of(const scene& seen, const peer_sight& peer
     return in_ms(*peer.silent_for);
 }
 
-bool has_fault(const sign_filter& signs) {
-    return signs.was_in_force(
-        episode_time(0), [](const sighting& each) { return each.kind <= episode_kind::node_lost; });
+bool has_fault(const sign_filter& signs, episode_time begun_by = episode_time::max()) {
+    return signs.was_in_force(episode_time(0), [&](const sighting& each) {
+        return each.kind <= episode_kind::node_lost && each.since <= begun_by;
+    });
 }
 
 }  // namespace
@@ -35,6 +36,12 @@ void node_signs::step(const scene& seen, sign_filter& signs) {
     for (const peer_sight& peer : seen.input.paths.peers) {
         history& past = nodes_[peer.node_id];
         follow_membership(seen, peer, past, signs);
+        // A fault is found some time after its begin.
+        if (past.left_at && has_fault(signs, *past.left_at)) {
+            signs.add(
+                {.kind = episode_kind::node_left, .node = peer.node_id, .since = *past.left_at});
+            past.left_at.reset();
+        }
         add_silence(seen, peer, past, signs);
         add_pause(seen, peer, past, signs);
         if (!past.lost) {
@@ -66,8 +73,8 @@ void node_signs::follow_membership(const scene& seen, const peer_sight& peer, hi
         past.lost = loss_of(seen, peer, past, signs);
         if (past.lost) {
             past.lost->had_no_daemon = ring.has_stopped;
-        } else if (has_fault(signs)) {
-            signs.add({.kind = episode_kind::node_left, .node = peer.node_id});
+        } else {
+            past.left_at = seen.now;
         }
     } else if (past.lost && past.lost->reason == episode_reason::kept_out) {
         if (const auto silent_for = silence_of(seen, peer); silent_for >= seen.input.rules.token) {

@@ -28,6 +28,7 @@ class node_signs {
         episode_time shown_at{0};  // a view
         episode_time unanswered_at{0};
         std::optional<loss> lost{};
+        std::optional<episode_time> left_at{};    // cleanly, and no episode says so yet
         std::optional<episode_time> paused_at{};  // a member has been silent on both paths since
     };
 

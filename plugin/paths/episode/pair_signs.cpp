@@ -352,10 +352,15 @@ void add_relays(const scene& seen, sign_filter& signs) {
         const auto own = std::ranges::find_if(seen.nics, [&](const nic_sight& each) {
             return each.node_id == seen.own_id && each.name == port.interface;
         });
-        // The first proof takes a moment.
-        const bool works = port.proven.value_or(true) && port.shortfall.empty();
+        // The first proof takes a moment, and the neighbour learns of a shortfall only by the
+        // close.
+        const bool is_given_up =
+            port.node != seen.own_id && seen.input.decision.closes_ring_to(port.node);
+        const bool works = port.proven.value_or(true) && port.shortfall.empty() && !is_given_up;
         sign found = pair_sign(episode_kind::relay, {port.node, port.neighbour},
-                               works ? 0ms : sign_filter::steady);
+                               !works                     ? sign_filter::steady
+                               : port.node == seen.own_id ? 0ms
+                                                          : 2 * sign_filter::steady);
         found.network =
             port.node == seen.own_id || own == seen.nics.end() ? port.interface : seen.name_on(port.node, own->network);
         found.detail = works || !port.shortfall.empty() ? port.shortfall

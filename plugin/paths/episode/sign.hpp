@@ -42,7 +42,8 @@ bool is_same_matter(const auto& one, const auto& other) {
     return kind == other.kind && one.node == other.node &&
            (!has_one_reason || one.reason == other.reason) &&
            (!has_one_network || one.network == other.network) &&
-           (kind != relay || std::ranges::equal(one.others, other.others));
+           (kind != relay || (std::ranges::equal(one.others, other.others) &&
+                              one.detail.empty() == other.detail.empty()));
 }
 
 // A sign that is in force, or whose end is reported in this step.

@@ -191,7 +191,7 @@ TEST_F(story_test, has_each_change_of_the_membership_in_the_summary) {
     tell(2, kind::node_lost, reason::unknown, 1, 7, 28).detail = "its diskhbd had been stopped";
     EXPECT_EQ(only_outage().summary,
               "n1 had no carrier on eth0; the ring carried the cluster's traffic for a time; n1 "
-              "dropped out of the cluster");
+              "dropped out of the cluster, as seen from n2");
     EXPECT_THAT(steps(), testing::Contains(HasSubstr("(its diskhbd had been stopped)")));
 
     records_[2].episodes.pop_back();
@@ -524,9 +524,34 @@ TEST_F(story_test, takes_consequences_alone_for_no_outage) {
     EXPECT_TRUE(only_outage().would_have_split);
 }
 
-TEST_F(story_test, tells_a_day_of_flapping_in_one_short_entry) {
+TEST_F(story_test, keeps_each_outage_that_has_ended_and_prints_equal_ones_once) {
+    for (int round = 0; round < 100; ++round) {
+        unplug(1, round * 216.0, round * 216.0 + 20);
+    }
+    const auto first = history(100).outages.at(0);
+    unplug(1, 30'000, 30'020);
+    tell(2, kind::fencing, reason::not_ours, 1, 30'007, 30'008, {2});
+    const auto all = history(90'000);
+    ASSERT_EQ(all.outages.size(), 101U);
+    EXPECT_EQ(outage_line(all.outages.back()), outage_line(first));
+    const auto text = history_text(all);
+    EXPECT_THAT(text,
+                AllOf(HasSubstr("n1 was fenced"), HasSubstr("The same happened 99 times before")));
+    EXPECT_LE(std::ranges::count(text, '\n'), 20);
+}
+
+TEST_F(story_test, names_a_lost_quorum_and_the_resources_that_were_stopped) {
+    unplug(1, 0, 25);
+    tell(1, kind::quorum_lost, reason::unknown, 1, 7, 27);
+    tell(1, kind::resources_stopped, reason::unknown, 1, 8, 9).detail = "vip, db";
+    EXPECT_THAT(only_outage().summary,
+                HasSubstr("; n1 lost quorum; Pacemaker stopped vip, db on n1"));
+    EXPECT_THAT(steps(), testing::Contains("Pacemaker stopped vip, db on n1"));
+}
+
+TEST_F(story_test, tells_hours_of_flapping_in_one_short_entry) {
     for (int round = 0; round < 400; ++round) {
-        const double at = round * 216.0;
+        const double at = round * 70.0;
         for (const std::uint32_t id : {1U, 2U}) {
             unplug(id, at, at + 20);
             tell(id, kind::ring_closed, reason::unserved, 1, at + 2, at + 50, {2});
@@ -577,7 +602,7 @@ TEST_F(story_test, survives_absurd_records) {
             record.episodes.resize(draw() % 30);
             for (auto& each : record.episodes) {
                 each = {std::to_string(draw() % 40),
-                        static_cast<kind>(draw() % 17),
+                        static_cast<kind>(draw() % 19),
                         static_cast<reason>(draw() % 23),
                         any(ids),
                         {any(ids), any(ids)},
@@ -655,8 +680,8 @@ TEST_F(story_test, tells_a_port_that_stays_blocked_after_its_carrier_has_returne
 TEST_F(story_test, keeps_a_relay_that_failed_beside_one_that_worked) {
     unplug(1, 0, 35);
     tell(1, kind::relay, reason::unknown, 1, 0, 35, {2}).detail = "nothing shows it";
-    unplug(1, 110, 120);
-    tell(1, kind::relay, reason::unknown, 1, 110, 120, {2});
+    unplug(1, 50, 60);
+    tell(1, kind::relay, reason::unknown, 1, 50, 60, {2});
     EXPECT_THAT(history(200).outages.front().summary, HasSubstr("n2 tried to relay"));
 }
 

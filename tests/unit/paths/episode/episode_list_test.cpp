@@ -44,18 +44,18 @@ class episode_list_test : public testing::Test {
     std::int64_t offset_ms = 1'800'000'000'000;
 };
 
-TEST_F(episode_list_test, continues_a_fault_that_returns_within_five_minutes) {
-    have(episode_kind::links_down, 2s);
-    pass(299s);
-    have(episode_kind::links_down, 7s, episode_end::unknown);
-    have(episode_kind::links_down, 3s);
+TEST_F(episode_list_test, continues_a_fault_that_returns_within_half_a_minute) {
+    have(episode_kind::network_split, 2s);
+    pass(29s);
+    have(episode_kind::network_split, 7s, episode_end::unknown);
+    have(episode_kind::network_split, 3s);
     ASSERT_THAT(all(), SizeIs(1));
     EXPECT_EQ(all()[0].times, 2U) << "a loss of sight is no repair";
     EXPECT_EQ(all()[0].longest_ms, 7000);
     EXPECT_EQ(all()[0].began_ms, offset_ms + 5000);
     EXPECT_EQ(all()[0].ended_ms, clocks().unix_ms);
-    pass(301s);
-    have(episode_kind::links_down, 2s);
+    pass(31s);
+    have(episode_kind::network_split, 2s);
     ASSERT_THAT(all(), SizeIs(2));
     EXPECT_NE(all()[0].id, all()[1].id);
 }
@@ -109,6 +109,22 @@ TEST_F(episode_list_test, keeps_what_the_unit_repeats_and_ends_what_it_does_not)
     pass(episode_list::untold_most);
     EXPECT_EQ(all()[0].end, episode_end::unknown);
     EXPECT_EQ(all()[0].ended_ms, told.began_ms + 20'000);
+}
+
+TEST_F(episode_list_test, keeps_a_stop_of_resources_only_beside_a_fault) {
+    const auto stop = [&] {
+        control::episode told = fencing(std::to_string(now.count()));
+        told.kind = episode_kind::resources_stopped;
+        told.ended_ms = told.began_ms;
+        tell(told);
+        return std::ranges::count(all(), told.kind, &control::episode::kind);
+    };
+    EXPECT_EQ(stop(), 0);
+    have(episode_kind::nic_failed, 5s);
+    pass(3s);
+    EXPECT_EQ(stop(), 1);
+    pass(60s);
+    EXPECT_EQ(stop(), 1);
 }
 
 TEST_F(episode_list_test, bounds_what_it_is_told) {
