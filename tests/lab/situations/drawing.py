@@ -50,7 +50,7 @@ def _layout(dice):
             return layout
 
 
-def _fault(dice, layout, kinds):
+def draw_fault(dice, layout, kinds):
     """Returns kind, network, node and seconds. A sixth of the faults end close to a timer of Corosync."""
     kind = _pick(dice, kinds)
     networks = (*layout.all_networks, *layout.links, layout.serves_on, *["all"] * (len(layout.all_networks) > 1), *["uplink"] * 4 * bool(layout.room))
@@ -65,9 +65,9 @@ def draw(seed):
     dice = random.Random(seed)
     layout, has_second = _layout(dice), dice.random() < SECOND_SHARE
     while True:
-        words = dict(zip(("fault", "on", "node", "seconds"), _fault(dice, layout, KINDS)))
+        words = dict(zip(("fault", "on", "node", "seconds"), draw_fault(dice, layout, KINDS)))
         if has_second:
-            words.update(zip(("then", "then_on", "then_node", "lasts"), _fault(dice, layout, SECOND_KINDS)), after=dice.choice(AFTER))
+            words.update(zip(("then", "then_on", "then_node", "lasts"), draw_fault(dice, layout, SECOND_KINDS)), after=dice.choice(AFTER))
         kinds = {words["fault"], words.get("then")}
         words.update((key, _pick(dice, weights)) for key, weights in DETAILS.items() if kinds.intersection(NEEDS_FAULT[key]))
         situation = replace(layout, name=f"seed-{seed}", chance=seed % 10 ** 9, **words)

@@ -27,3 +27,5 @@ add_test(NAME situations.simulate
 set_tests_properties(situations.simulate PROPERTIES ${DISKHB_COMPUTES} TIMEOUT 900 COST 100
     ENVIRONMENT "DISKHB_BUILD=${PROJECT_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
 quick_tests(situations.simulate)
+
+add_subdirectory(truth)

@@ -59,6 +59,7 @@ class simulated_daemon {
     void hear(unsigned network, const net::neighbour_message& message);
 
   private:
+    friend class recorder;
     using clock_time = std::chrono::nanoseconds;
 
     struct table_block {

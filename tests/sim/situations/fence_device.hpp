@@ -23,6 +23,7 @@ class fence_device {
 
     void ask(unsigned asker, unsigned victim) {
         waiting_.push_back({asker, victim, at_.now});
+        at_.fencings.push_back({asker, victim, at_.now});
         at_.tell("n{} asks to fence n{}", asker + 1, victim + 1);
     }
     bool has_request(node_set askers, unsigned victim) const {
@@ -61,6 +62,12 @@ class fence_device {
         return one.victim == favourite_ && !is_off(one.victim) && at_.now - one.at < yield_time;
     }
     void write_down(const request& done) {
+        for (fencing& each : at_.fencings) {
+            if (each.asker == done.asker && each.victim == done.victim &&
+                each.asked_at == done.at) {
+                each.done_at = at_.now;
+            }
+        }
         run_record& record = at_.record;
         if (record.fenced.empty() && !is_off(done.victim)) {
             for (unsigned node = 0; node < at_.the.nodes; ++node) {

@@ -199,6 +199,8 @@ json json_of(const run_record& run, bool has_trace) {
 
 }  // namespace
 
+line line_of(const std::string& request) { return line_in(json::parse(request)); }
+
 std::string reply_to(const std::string& request, const run_lengths& lengths) {
     json reply = json::object();
     try {

@@ -6,6 +6,9 @@
 
 namespace diskhb::situations {
 
+// Throws if the request is wrong.
+line line_of(const std::string& request);
+
 // One line of text. It has the member "refused" if the request is wrong or cannot be played, and
 // "error" after an exception.
 std::string reply_to(const std::string& request, const run_lengths& lengths);

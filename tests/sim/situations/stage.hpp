@@ -35,6 +35,13 @@ enum class power { on, paused, off };
 // What a number is drawn for.
 enum class topic : unsigned { packet, knet, token, daemon, race };
 
+struct fencing {
+    unsigned asker = 0;
+    unsigned victim = 0;
+    time asked_at{0};
+    time done_at = never;
+};
+
 struct stage {
     const line& the;
     bool has_diskhb = false;
@@ -44,6 +51,7 @@ struct stage {
                             long_ago, long_ago, long_ago, long_ago};
     node_set without_volume = 0;
     run_record record{};
+    std::vector<fencing> fencings{};  // each request
 
     node_set all() const noexcept { return only(the.nodes) - 1; }
     bool runs(unsigned node) const noexcept { return powers[node] == power::on; }

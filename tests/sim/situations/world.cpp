@@ -24,7 +24,7 @@ constexpr time recovery_most = 70s;
 class world {
   public:
     world(const line& the, bool has_diskhb, time begin);
-    run_record play(time calm);
+    run_record play(time calm, const onlooker& look);
 
   private:
     struct machine {
@@ -92,12 +92,15 @@ world::world(const line& the, bool has_diskhb, time begin)
     }
 }
 
-run_record world::play(time calm) {
+run_record world::play(time calm, const onlooker& look) {
     const time start_most = std::ranges::max(at_.the.services, {}, &service::start).start;
     for (time calm_since = repaired_at_;
          at_.now - calm_since < calm && at_.now < repaired_at_ + recovery_most + start_most;
          at_.now += tick) {
         step();
+        if (look) {
+            look(around_);
+        }
         if (at_.now >= repaired_at_ && !is_calm()) {
             calm_since = at_.now;
         }
@@ -319,9 +322,10 @@ bool world::is_calm() const {
 
 }  // namespace
 
-run_record play(const line& the, bool has_diskhb, const run_lengths& lengths) {
+run_record play(const line& the, bool has_diskhb, const run_lengths& lengths,
+                const onlooker& look) {
     const time begin = -lengths.warm_up - (the.has_blip ? before_blip : 0s);
-    return std::make_unique<world>(the, has_diskhb, begin)->play(lengths.calm);
+    return std::make_unique<world>(the, has_diskhb, begin)->play(lengths.calm, look);
 }
 
 }  // namespace diskhb::situations

@@ -2,6 +2,8 @@
 // Plays one line, with diskhb or as the control, as tests/lab/situations/play.py does.
 #pragma once
 
+#include <functional>
+
 #include "line.hpp"
 
 namespace diskhb::situations {
@@ -13,6 +15,10 @@ struct run_lengths {
     time calm = 2s;  // after the last repair, for which nothing may happen before the run ends
 };
 
-run_record play(const line& the, bool has_diskhb, const run_lengths& lengths = {});
+struct daemon_surroundings;
+using onlooker = std::function<void(const daemon_surroundings&)>;  // is called after each tick
+
+run_record play(const line& the, bool has_diskhb, const run_lengths& lengths = {},
+                const onlooker& look = {});
 
 }  // namespace diskhb::situations
