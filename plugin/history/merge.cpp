@@ -306,7 +306,14 @@ std::int64_t latest_begin_ms(const fact_list& run) {
 
 // The sighting that says whether and how the episode has ended.
 const fact& last_word(const fact_list& run) {
-    const auto is_known = [](const fact& each) { return !each.has_ended(episode_end::unknown); };
+    // The repair between two nodes is not that between others, whom a node has seen apart later.
+    const auto is_known = [&](const fact& each) {
+        return !each.has_ended(episode_end::unknown) &&
+               (!is_between_nodes(each.kind) || std::ranges::none_of(run, [&](const fact& other) {
+                   return other.involved() != each.involved() &&
+                          other.until_ms > each.until_ms + same_episode_ms;
+               }));
+    };
     const auto latest_ms = latest_begin_ms(run);
     return *std::ranges::max_element(run, {}, [&](const fact& each) {
         // What has ended before another began says nothing about that one.

@@ -36,12 +36,7 @@ void node_signs::step(const scene& seen, sign_filter& signs) {
     for (const peer_sight& peer : seen.input.paths.peers) {
         history& past = nodes_[peer.node_id];
         follow_membership(seen, peer, past, signs);
-        // A fault is found some time after its begin.
-        if (past.left_at && has_fault(signs, *past.left_at)) {
-            signs.add(
-                {.kind = episode_kind::node_left, .node = peer.node_id, .since = *past.left_at});
-            past.left_at.reset();
-        }
+        add_leave(seen, peer, past, signs);
         add_silence(seen, peer, past, signs);
         add_pause(seen, peer, past, signs);
         if (!past.lost) {
@@ -132,6 +127,24 @@ std::optional<node_signs::loss> node_signs::loss_of(const scene& seen, const pee
         return loss{episode_reason::kept_out, seen.now};
     }
     return loss{episode_reason::unknown, past.linked_at};
+}
+
+// A fault is found some time after its begin. On a network that flaps, Totem also drops a node
+// whose links are up, so only the end of its Corosync shows a clean stop.
+void node_signs::add_leave(const scene& seen, const peer_sight& peer, history& past,
+                           sign_filter& signs) {
+    if (!past.left_at || !has_fault(signs, *past.left_at)) {
+        return;
+    }
+    if ((peer.is_beating() && !peer.view) || ring_sight_of(seen, peer).has_stopped) {
+        signs.add({.kind = episode_kind::node_left, .node = peer.node_id, .since = *past.left_at});
+        past.left_at.reset();
+    } else if (seen.is_member(peer.node_id)) {
+        past.left_at.reset();
+    } else if (seen.now - *past.left_at >= stall_most) {
+        past.lost = loss{episode_reason::unknown, *past.left_at};
+        past.left_at.reset();
+    }
 }
 
 // A node that has died is a member too, until totem has given it up.

@@ -36,6 +36,8 @@ class node_signs {
                                        const history& past, const sign_filter& signs);
     static void follow_membership(const scene& seen, const peer_sight& peer, history& past,
                                   sign_filter& signs);
+    static void add_leave(const scene& seen, const peer_sight& peer, history& past,
+                          sign_filter& signs);
     static void add_silence(const scene& seen, const peer_sight& peer, const history& past,
                             sign_filter& signs);
     static void add_pause(const scene& seen, const peer_sight& peer, history& past,
