@@ -100,7 +100,10 @@ bool is_mirror_image(const topic& lost, const std::vector<topic>& all) {
         return false;
     }
     // The winner of a race to fence has not dropped out, even if the fault was its own.
-    if (!is_fenced(lost.node) && std::ranges::all_of(lost.tellers, is_fenced)) {
+    node_list rest = lost.others;
+    add_nodes(rest, lost.tellers);
+    std::erase(rest, lost.node);
+    if (!is_fenced(lost.node) && !rest.empty() && std::ranges::all_of(rest, is_fenced)) {
         return true;
     }
     return !is_blamed(lost.node) && std::ranges::all_of(lost.tellers, [&](auto teller) {

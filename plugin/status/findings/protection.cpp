@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "plugin/quorum/findings/quorum_waits.hpp"
+#include "plugin/text/path_text.hpp"
 #include "plugin/text/table.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/volume/findings/seal_check.hpp"
@@ -514,6 +515,7 @@ class cluster_judge {
         if (!is_carried && std::ranges::all_of(missing, [&](auto other) {
                 return may_stand_still(row.node, other) || may_stand_still(other, row.node);
             })) {
+            row.network = is_silent(row.node) ? row.network : way_state::not_told;
             return;
         }
         const auto what =

@@ -32,6 +32,11 @@ node_set set_of(const history::node_list& nodes) {
     return found;
 }
 
+// The other side of a drop-out.
+node_set left_by(const history::topic& lost) {
+    return (set_of(lost.tellers) | set_of(lost.others)) & ~only(lost.node - 1);
+}
+
 bool any_of(node_set nodes, const auto& passes) {
     for (; nodes != 0; nodes &= nodes - 1) {
         if (passes(lowest(nodes))) {
@@ -267,7 +272,7 @@ std::string statement_judge::of_drop_out(const history::topic& told, unsigned no
             [=](const moment& then) { return !has(then.quorate & then.running, whom); },
             began - slack, until + slack);
     };
-    const bool has_lost_all = !any_of(set_of(told.tellers), [&](unsigned teller) {
+    const bool has_lost_all = !any_of(left_by(told), [&](unsigned teller) {
         return std::ranges::none_of(truth_.fencings(), [&](const fencing& each) {
             return each.victim == teller && each.done_at >= began && each.done_at <= until + slack;
         });
@@ -373,7 +378,7 @@ std::string statement_judge::of_words(const control::outage_output& told,
     }
     for (const history::topic& each : topics) {
         const auto states_drop_out = [&](const control::outage_step& step) {
-            const bool knows_better = !any_of(set_of(each.tellers), [&](unsigned teller) {
+            const bool knows_better = !any_of(left_by(each), [&](unsigned teller) {
                 return std::ranges::count(told.fenced, name_of(teller)) == 0;
             });
             return step.time_ms == each.began_ms && step.text.starts_with(name_of(each.node - 1)) &&
