@@ -85,10 +85,14 @@ std::string loss_text(const topic& lost, const watch::node_names& names) {
     if (lost.reason == reason::fell_silent) {
         return who + " fell silent on the network and the shared volume";
     }
-    return lost.reason == reason::corosync_ended
-               ? fmt::format("Corosync crashed or hung on {}", who)
-               : fmt::format("{} dropped out of the cluster, as seen from {}", who,
-                             list_text(lost.tellers, names));
+    if (lost.reason == reason::corosync_ended) {
+        return fmt::format("Corosync crashed or hung on {}", who);
+    }
+    // Each half of a split misses the other.
+    node_list witnesses = lost.tellers;
+    std::erase_if(witnesses, [&](auto node_id) { return has(lost.nodes, node_id); });
+    return who + " dropped out of the cluster" +
+           (witnesses.empty() ? "" : ", as seen from " + list_text(witnesses, names));
 }
 
 std::string limit_text(const control::episode& action, const char* key) {

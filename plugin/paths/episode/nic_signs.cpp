@@ -151,7 +151,10 @@ void nic_signs::step(const scene& seen, episode_time age, sign_filter& signs) {
         found.network = name;
         // An old corosync.conf can have the link of a former ring, for which no node has had one.
         found.is_proven &= !name.empty() || company.is_named_elsewhere;
-        if (found.reason == episode_reason::unknown || company.has_better_nic ||
+        // In a mesh, a cable that stays dark is not repaired by the return of another.
+        found.is_proven &= !company.has_better_nic;
+        if (found.reason == episode_reason::unknown ||
+            (company.has_better_nic && found.reason != episode_reason::no_carrier) ||
             (nic.name.empty() && company.has_named_nic)) {
             continue;
         }

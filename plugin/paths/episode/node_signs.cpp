@@ -113,9 +113,10 @@ std::optional<node_signs::loss> node_signs::loss_of(const scene& seen, const pee
     }
     const bool is_apart = seen.input.decision.closes_ring_to(peer.node_id) && peer.answering == 0;
     if (seen.runs(peer.node_id) && (is_apart || was_unlinked)) {
-        // A Corosync that hangs keeps its last view.
+        // A Corosync that hangs keeps its last view, and its host has answered all the time.
         const path_entry* const back = seen.entry(peer.node_id, seen.own_id);
-        const bool hangs = peer.answering != 0 && back != nullptr && back->has_network &&
+        const bool hangs = past.unanswered_at < past.linked_at - settings.token &&
+                           peer.answering != 0 && back != nullptr && back->has_network &&
                            !seen.input.decision.closes_ring_to(peer.node_id);
         return hangs ? loss{episode_reason::corosync_ended, past.linked_at}
                      : loss{episode_reason::kept_out, seen.now};
@@ -126,7 +127,7 @@ std::optional<node_signs::loss> node_signs::loss_of(const scene& seen, const pee
     if (had_failed_nic(signs, seen.own_id, episode_time(0))) {
         return loss{episode_reason::kept_out, seen.now};
     }
-    return loss{episode_reason::unknown, past.linked_at};
+    return loss{episode_reason::unknown, seen.now};
 }
 
 // A fault is found some time after its begin. On a network that flaps, Totem also drops a node

@@ -512,7 +512,7 @@ class cluster_judge {
             row.network = is_witness ? way_state::ok : way_state::faulty;
             return;
         }
-        if (!is_carried && std::ranges::all_of(missing, [&](auto other) {
+        if (std::ranges::all_of(missing, [&](auto other) {
                 return may_stand_still(row.node, other) || may_stand_still(other, row.node);
             })) {
             row.network = is_silent(row.node) ? row.network : way_state::not_told;

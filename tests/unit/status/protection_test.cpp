@@ -293,9 +293,11 @@ TEST_F(protection_test, blames_no_storage_for_a_member_that_is_silent_on_the_net
 }
 
 TEST_F(protection_test, blames_no_network_for_a_member_that_stands_still) {
-    silence(4);
     cut(4, &watch::node_view::on_network);
     stop_watches();
+    std::erase(picture_.views[1].heard, 4U);
+    EXPECT_THAT(text(), Not(HasSubstr("repair the network"))) << "knet still has the ring's link";
+    silence(4);
     EXPECT_THAT(text(), Not(HasSubstr("repair the network")));
     picture_.views[1].heard.push_back(4);
     EXPECT_THAT(text(), HasSubstr("repair the network"));

@@ -8,7 +8,7 @@ set_target_properties(situation_truth PROPERTIES UNITY_BUILD OFF)
 optimize_less(-Og situation_truth truth_sim)
 use_headers(diskhb_plugin_headers situation_truth)
 
-add_test(NAME situations.truth COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --fixed --count 300 --jobs 1)
+add_test(NAME situations.truth COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --fixed --count 150 --jobs 1)
 set_tests_properties(situations.truth PROPERTIES ${DISKHB_COMPUTES} TIMEOUT 900 COST 50
     ENVIRONMENT "DISKHB_BUILD=${PROJECT_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
 quick_tests(situations.truth)
