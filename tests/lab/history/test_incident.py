@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What an incident report needs from a cluster with Pacemaker: monitoring that says when it cannot look, a CIB without its
 secrets, commands that answer beside a frozen node, and a history with the lost quorum and the stopped resources."""
+import contextlib
 import json
 import signal
 
 import account
 from pacemaker import Pacemaker
 from plain_lab import PATH, PlainLab, diskhb
-from sandbox import wait_until
+from sandbox import LabError, wait_until
 from scenario import run
 
 SECRET = "tiger-4711"
@@ -62,9 +63,12 @@ def outage(lab, report, pacemaker):
     holder = lab.node(pacemaker.where("web-ip")[0])
     lab.hub_run(["ip", "link", "set", f"port{holder.id}", "down"])
     wanted = (f"{holder.name} lost quorum", "Pacemaker stopped ", "web-ip")
-    wait_until(lambda: any(all(text in each["summary"] for text in wanted) for each in json.loads(diskhb(holder, "history", "--json").stdout)["outages"]),
-               120, "the lost quorum and the stop in the history", 2)
-    report.check("diskhb-ring" not in said(holder, "history"), "the history names diskhb's own agent")
+    wait_until(lambda: not holder.is_quorate() and "10.77.0.100" not in holder.run(["ip", "address"]).stdout, 120, "the stop of the address", 1)
+    with contextlib.suppress(LabError):
+        wait_until(lambda: "web-ip" in diskhb(holder, "history").stdout, 20, "the stop in the history", 1)
+    told = said(holder, "history")
+    report.check(all(text in told for text in wanted), "the history lacks the lost quorum or the stop")
+    report.check("diskhb-ring" not in told, "the history names diskhb's own agent")
 
 
 def body(lab, report):
