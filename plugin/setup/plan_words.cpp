@@ -39,10 +39,12 @@ void add_price(plan_round& round) {
     const auto death_s = [](const corosync::corosync_conf& conf) {
         return (conf.totem.token_ms + conf.totem.consensus_ms) / 1000.0;
     };
-    plan.price.push_back(fmt::format(
-        "A dead node is noticed after {:.1f} s (before: {:.1f} s){}.", death_s(round.conf),
-        death_s(input.conf),
-        round.adds_link() && !input.volumes.measured ? ", unless the volume is slow" : ""));
+    plan.price.push_back(
+        fmt::format("A dead node is noticed after {:.1f} s (before: {:.1f} s){}.",
+                    death_s(round.conf), death_s(input.conf),
+                    round.adds_link() && input.wish.has_sites() && !input.volumes.measured
+                        ? ", unless the copies are slow"
+                        : ""));
     if (const auto why = why_timers_change(round); round.adds_link() && !why.empty()) {
         plan.price.push_back("Corosync's timers change, because " + why + ".");
     }
@@ -141,6 +143,24 @@ void heed_watchdog(plan_round& round) {
         fmt::format("with the timers that this ring needs, {}; use a faster volume", found->text));
 }
 
+// The plan that the administrator has read could not name this price, since --apply measures the
+// volume. Copies between sites are slow by their nature, and their plan says so.
+void refuse_later_failover(plan_round& round) {
+    const auto& input = round.input;
+    const auto before_ms = corosync::stop_ms_of(input.conf.totem);
+    const auto planned_ms = corosync::stop_ms_of(round.conf.totem);
+    if (!input.volumes.is_slow || input.wish.has_sites() || planned_ms <= before_ms) {
+        return;
+    }
+    round.plan.obstacles.emplace_back(
+        exit_unsafe,
+        fmt::format("no link was added: the volume is so slow that a dead node would be noticed "
+                    "after {:.1f} s instead of {:.1f} s; use a faster volume, or accept that by "
+                    "setting token: {} in corosync.conf on all nodes, and reload",
+                    static_cast<double>(planned_ms) / 1000, static_cast<double>(before_ms) / 1000,
+                    round.conf.number("totem.token").value_or(round.conf.totem.token_ms)));
+}
+
 // What a removal leaves for the administrator.
 void add_removal_notes(plan_round& round) {
     const auto& input = round.input;
@@ -186,6 +206,7 @@ void describe_round(plan_round& round) {
         add_ring_notes(round);
         describe_managers(round.input.host.managers, round.plan);
         heed_watchdog(round);
+        refuse_later_failover(round);
         describe_services(round.input, daemon.paths.rules, round.plan);
     }
 }

@@ -28,6 +28,7 @@ struct placement {
     bool is_in_cloud = false;
     std::string multipath_map{};  // if the volume is one of its paths
     bool has_twin = false;        // another disk is the same LUN, and no map joins them
+    bool is_beside_sbd = false;   // on the LUN of an SBD device; only the set-up looks
 };
 
 }  // namespace diskhb::volume

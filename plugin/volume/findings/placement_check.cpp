@@ -93,6 +93,20 @@ std::optional<finding> obstacle_in(const placement& place) {
     return std::nullopt;
 }
 
+std::optional<finding> quorum_obstacle_in(const std::string& path, const placement& place,
+                                          bool is_needed_by_majority) {
+    if (!place.fence_agent.empty()) {
+        return reservation_warning(path, place.fence_agent, true);
+    }
+    if (place.is_beside_sbd && is_needed_by_majority) {
+        return unsafe(path +
+                          ": shares its LUN with SBD, which would reset all nodes if that LUN "
+                          "failed while one node is down",
+                      "name another LUN with --quorum-volume");
+    }
+    return std::nullopt;
+}
+
 std::vector<finding> placement_warnings(const std::string& path, const placement& place,
                                         bool is_quorum_volume) {
     std::vector<finding> found;

@@ -249,7 +249,10 @@ void look_at_placements(plan_facts& input, const formatted_volumes& formatted) {
     }
     for (const auto& path : paths) {
         if (!volumes.problems.contains(path) && !volumes.placements.contains(path)) {
-            volumes.placements[path] = volume::placement_of(path);
+            auto& place = volumes.placements[path] = volume::placement_of(path);
+            place.is_beside_sbd = std::ranges::any_of(
+                input.host.sbd_devices,
+                [&](const auto& device) { return volume::share_lun(path, device.path); });
         }
     }
     volume::rule_out_unsafe(volumes);

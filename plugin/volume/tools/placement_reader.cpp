@@ -46,14 +46,13 @@ layers layers_of(const std::string& path, const placement_sources& sources) {
 // When an agent unfences this node, it writes a line that begins with the path for each device.
 // The CIB would not tell of those that fence_scsi finds by itself. Debian's fence_scsi writes its
 // file beside the folder, as /run/cluster.dev.
-std::string agent_that_reserves(const layers& ours, const placement_sources& sources) {
+std::string agent_that_reserves(const std::string& path, const placement_sources& sources) {
     for (const auto& [agent, file] :
          {std::pair("fence_scsi", "/fence_scsi.dev"), std::pair("fence_scsi", ".dev"),
           std::pair("fence_mpath", "/mpath.devices")}) {
         std::istringstream lines(content_of(sources.fence_folder + file));
         for (std::string line; std::getline(lines, line);) {
-            const auto theirs = layers_of(line.substr(0, line.find('\t')), sources);
-            if (std::ranges::find_first_of(theirs.luns, ours.luns) != theirs.luns.end()) {
+            if (share_lun(path, line.substr(0, line.find('\t')), sources)) {
                 return agent;
             }
         }
@@ -162,10 +161,15 @@ daemon::program_result list_logical_volumes() {
                            lvs_timeout);
 }
 
+bool share_lun(const std::string& one, const std::string& other, const placement_sources& sources) {
+    const auto luns = layers_of(one, sources).luns;
+    return std::ranges::find_first_of(luns, layers_of(other, sources).luns) != luns.end();
+}
+
 placement placement_of(const std::string& path, const placement_sources& sources) {
     const auto ours = layers_of(path, sources);
     placement found;
-    found.fence_agent = agent_that_reserves(ours, sources);
+    found.fence_agent = agent_that_reserves(path, sources);
     look_at_disks(sources.number_of(path), sources.sys_root, found);
     if (!ours.logical_uuid.empty()) {
         found.logical = logical_volume_in(sources.list(), ours.logical_uuid);

@@ -26,4 +26,8 @@ struct placement_sources {
 // Asks LVM only about a logical volume. A file or a missing device shares nothing.
 placement placement_of(const std::string& path, const placement_sources& sources = {});
 
+// Also by different partitions or paths.
+bool share_lun(const std::string& one, const std::string& other,
+               const placement_sources& sources = {});
+
 }  // namespace diskhb::volume

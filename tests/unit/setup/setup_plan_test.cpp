@@ -175,6 +175,21 @@ TEST(setup_plan, raises_a_token_that_is_too_short_for_the_volume) {
         limits_of(planned_conf(plain_cluster(2, "    token: 1000\n")), {1}, true).leave_room());
 }
 
+TEST(setup_plan, lets_no_slow_volume_delay_a_failover_unless_the_owner_raises_the_token) {
+    const auto with_slow_volume = [](const std::string& totem) {
+        auto input = plain_cluster(3, totem);
+        input.volumes.measured = {100'000, 900'000};
+        input.volumes.is_slow = true;
+        return input;
+    };
+    const auto token = planned_conf(with_slow_volume("")).find("totem.token").value_or("");
+    const auto refused = plan_for(with_slow_volume("")).obstacles;
+    ASSERT_EQ(refused.size(), 1U);
+    EXPECT_THAT(refused[0].what(), HasSubstr("instead of 8.0 s"));
+    EXPECT_THAT(refused[0].what(), HasSubstr("token: " + token + " "));
+    EXPECT_TRUE(plan_for(with_slow_volume("    token: " + token + "\n")).obstacles.empty());
+}
+
 TEST(setup_plan, allows_a_drill_with_the_timers_of_the_owner) {
     const auto conf = planned_conf(
         plain_cluster(2, "interface {\nknet_ping_interval: 400\nknet_ping_timeout: 1200\n}\n"));

@@ -89,11 +89,11 @@ TEST(watchdog_check, stops_a_set_up_that_would_raise_the_token_that_far) {
     auto input = proxmox("");
     input.volumes.is_slow = true;
     input.volumes.measured = {100'000, 1'000'000};
-    EXPECT_TRUE(plan_for(input).obstacles.empty());
+    EXPECT_THAT(plan_for(input).obstacles.at(0).what(), Not(HasSubstr("watchdog")));
     input.volumes.measured = {100'000, 6'000'000};
     EXPECT_THAT(plan_for(input).obstacles.at(0).what(), HasSubstr("watchdog"));
     input.master.reset();
-    EXPECT_TRUE(plan_for(input).obstacles.empty());
+    EXPECT_THAT(plan_for(input).obstacles.at(0).what(), Not(HasSubstr("watchdog")));
 
     const auto plan = plan_for(proxmox("token: 32000\n"));
     EXPECT_TRUE(plan.obstacles.empty()) << "a repair must work";

@@ -60,7 +60,8 @@ class volume_place : public testing::Test {
             fs::create_symlink(root / "devices" / slave, folder / "slaves" / slave);
         }
     }
-    placement place(const std::string& path) {
+    placement place(const std::string& path) { return placement_of(path, sources()); }
+    placement_sources sources() {
         const auto number_of = [this](const std::string& device) {
             return minors.contains(device) ? "240:" + std::to_string(minors.at(device)) : "";
         };
@@ -68,7 +69,7 @@ class volume_place : public testing::Test {
             ++listings;
             return listed;
         };
-        return placement_of(path, {root, root / "cluster", number_of, list});
+        return {root, root / "cluster", number_of, list};
     }
     // `fields`: those that lvs prints behind the names.
     std::string obstacle_with(const std::string& fields) {
@@ -193,6 +194,12 @@ TEST_F(volume_place, sees_a_reservation_by_any_way_to_the_lun) {
     EXPECT_EQ(place("/dev/part2").fence_agent, "fence_scsi");
 }
 
+TEST_F(volume_place, sees_sbd_in_another_partition_of_the_lun) {
+    EXPECT_TRUE(share_lun("/dev/part1", "/dev/part2", sources()));
+    EXPECT_FALSE(share_lun("/dev/part1", "/dev/sdc", sources()));
+    EXPECT_FALSE(share_lun("/missing", "/missing", sources()));
+}
+
 TEST_F(volume_place, holds_no_device_that_multipath_may_want) {
     EXPECT_FALSE(may_hold("/dev/sda"));
     EXPECT_FALSE(may_hold("/dev/sda2"));
@@ -229,6 +236,30 @@ TEST(placement_plan, formats_no_volume_in_an_unsafe_place) {
     ASSERT_THAT(plan.obstacles, Not(IsEmpty()));
     EXPECT_EQ(plan.obstacles.front().exit_code(), exit_volume);
     EXPECT_THAT(plan.obstacles.front().what(), HasSubstr("/dev/q: shares the volume group san"));
+}
+
+std::string quorum_refusal(unsigned nodes, const std::string& mode, const placement& place) {
+    auto input = cli::plain_cluster(nodes);
+    input.wish.quorum_mode = mode;
+    input.volumes.placements["/dev/q"] = place;
+    const auto obstacles = cli::plan_for(input).obstacles;
+    return obstacles.empty() ? "" : obstacles.front().what();
+}
+
+TEST(placement_plan, adds_no_quorum_disk_on_a_reserved_lun) {
+    const placement reserved{std::nullopt, "fence_scsi"};
+    EXPECT_THAT(quorum_refusal(2, "tie-breaker", reserved), HasSubstr("no fence device names"));
+    EXPECT_EQ(quorum_refusal(2, "tie-breaker", {}), "");
+    EXPECT_EQ(quorum_refusal(2, "", reserved), "") << "a repair must work";
+}
+
+TEST(placement_plan, lets_no_majority_depend_on_the_lun_of_sbd) {
+    placement beside;
+    beside.is_beside_sbd = true;
+    EXPECT_THAT(quorum_refusal(3, "last-man-standing", beside), HasSubstr("reset all nodes"));
+    EXPECT_EQ(quorum_refusal(3, "last-man-standing", {}), "");
+    EXPECT_EQ(quorum_refusal(4, "tie-breaker", beside), "");
+    EXPECT_EQ(quorum_refusal(2, "last-man-standing", beside), "");
 }
 
 TEST(placement_plan, only_warns_of_a_volume_that_is_formatted) {
