@@ -169,11 +169,12 @@ std::string firewall_table::accept_command(const std::string& chain, const firew
         return fmt::format("ufw prepend allow {} on {} to any port {} proto {}",
                            is_outgoing ? "out" : "in", packet.interface, packet.port, protocol);
     }
-    // The command ufw knows no SCTP.
+    // The command ufw knows no SCTP, and its reload drops all packets for a moment.
     if (is_of_ufw()) {
         return fmt::format(
             "add \"-A ufw{0}-before-{1} {2} -p {3} --dport {4} -j ACCEPT\" before COMMIT in "
-            "/etc/ufw/before{0}.rules, and run ufw reload",
+            "/etc/ufw/before{0}.rules, and run ip{0}tables -A ufw{0}-before-{1} {2} -p {3} "
+            "--dport {4} -j ACCEPT",
             packet.family == net::ip_family::v6 ? "6" : "", is_outgoing ? "output -o" : "input -i",
             packet.interface, protocol, packet.port);
     }

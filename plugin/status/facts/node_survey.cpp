@@ -262,7 +262,9 @@ void look_at_key(const host_config& config, setup_check_facts& input) {
     std::error_code missing;
     const auto mode = fs::status(key.file, missing).permissions();
     if (!missing && (mode & fs::perms::others_all) != fs::perms::none) {
-        add(finding::severity::advice, key.file + ": every user may read it; run chmod 640 on it");
+        add(finding::severity::advice,
+            fmt::format("{0}: every user may read it; run chgrp {1} {0} && chmod 640 {0}", key.file,
+                        daemon::service_account));
     }
     if (const auto why = daemon::why_key_is_closed(key.file); !why.empty()) {
         add(finding::severity::error, why);

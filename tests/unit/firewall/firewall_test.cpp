@@ -164,8 +164,9 @@ TEST(firewall_test, follows_the_chains_of_ufw) {
     const firewall_packet dlm{.interface = "dhb0", .protocol = "sctp", .port = 21064};
     EXPECT_TRUE(closed.at(0).follow(dlm).is_dropped());
     EXPECT_FALSE(open.at(0).follow(dlm).is_dropped());
-    EXPECT_THAT(closed.at(0).accept_command("INPUT", dlm, "sctp"),
-                HasSubstr("-A ufw-before-input -i dhb0 -p sctp --dport 21064 -j ACCEPT"));
+    EXPECT_THAT(
+        closed.at(0).accept_command("INPUT", dlm, "sctp"),
+        HasSubstr("run iptables -A ufw-before-input -i dhb0 -p sctp --dport 21064 -j ACCEPT"));
     const auto openings = [&](const char* nic) {
         return ufw_openings(open, {nic, *net::parse_ip_address("192.0.2.1"), {}}, "dhb0r").size();
     };
