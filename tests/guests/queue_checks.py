@@ -52,11 +52,7 @@ def configure(lab, node, has_examples):
     node.run(f"udevadm wait --timeout 120 --settle {' '.join(f'/dev/mapper/{name}' for name in SERIALS)}", 300)
 
 
-def lose_all_paths(lab, snapshot):
-    lab.resume(snapshot)
-    node = lab.n2  # it has mounted nothing
-    lab.array.run(add_lun("raw", 2, SERIALS["raw"]))
-    configure(lab, node, has_examples=snapshot != "control")
+def lose_all_paths(lab, node):
     timers, seconds, waits = node.run(TIMERS).split(), {}, [0]
 
     def read(name):
@@ -80,9 +76,16 @@ def lose_all_paths(lab, snapshot):
     return Queueing(timers, dict(sorted(seconds.items())), max(waits))
 
 
+def play(lab, snapshot):
+    lab.resume(snapshot)
+    lab.array.run(add_lun("raw", 2, SERIALS["raw"]))
+    configure(lab, lab.n2, has_examples=snapshot != "control")  # that node has mounted nothing
+    return lose_all_paths(lab, lab.n2)
+
+
 def host_queue(lab):
     """The passive node loses all storage paths: its data LUNs queue as long with our examples as without, and udev does not wait for us"""
-    control, ours = lose_all_paths(lab, "control"), lose_all_paths(lab, "diskhb")
+    control, ours = play(lab, "control"), play(lab, "diskhb")
     figure = f"control: {control} | diskhb: {ours}"
     if ours.timers != control.timers:
         raise Failed(f"the examples have changed iSCSI's timers from {control.timers} to {ours.timers}: {figure}")
