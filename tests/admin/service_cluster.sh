@@ -49,11 +49,13 @@ make_switch() {
 }
 switch_on() { # NAME
     port[$1]=port$((plugs += 1))
-    boot "$1" "$loop" &&
+    boot "$1" "$loop" ${sbd_loop:-} &&
         in_switch ip link add "${port[$1]}" master switch up type veth \
             peer name eth0 address "02:00:00:00:00:0${1#n}" netns "${init[$1]}" &&
-        on "$1" sh -ec "ip address add $(address "$1")/24 dev eth0; ip link set eth0 up; ip route add default via 192.0.2.254" &&
-        eventually on "$1" systemctl start pacemaker
+        give_address "$1" && eventually on "$1" systemctl start pacemaker
+}
+give_address() { # NAME; a test with a network manager replaces this
+    on "$1" sh -ec "ip address add $(address "$1")/24 dev eth0; ip link set eth0 up; ip route add default via 192.0.2.254"
 }
 switch_off() { # NAME
     kill -KILL "${init[$1]}"
@@ -120,8 +122,10 @@ END
 </configuration><status/></cib>
 END
 }
+prepare() { :; } # NAME: what a test changes before the first boot
 new_machine() { # NAME
-    layer "$1" && add_agents "$1" && add_configuration "$1" && chroot "$1" systemctl --quiet disable corosync pacemaker &&
+    layer "$1" ${shell:+shell} && add_agents "$1" && add_configuration "$1" && prepare "$1" &&
+        chroot "$1" systemctl --quiet disable corosync pacemaker &&
         cp "$1"/var/cache/debs/recommended/*.deb "$1/var/cache/apt/archives/" &&
         rm -f "$1/var/lib/man-db/auto-update" && switch_on "$1" # that index would prolong each installation
 }

@@ -22,16 +22,20 @@ end_if_failed() {
 # --- a cluster without diskhb -----------------------------------------------------------------------
 # Installs the shell once for both machines. The scripts of its packages cannot reach the host's
 # processes or network.
-install_shell() {
-    layer shell &&
+install_shell() { # [PACKAGE...]: further ones, which the root has not kept
+    layer shell && download_more "$@" &&
         DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8 unshare --net --pid --kill-child --root=shell --mount-proc \
             apt-get install -y -qq --no-install-recommends -o "Dir::Cache::archives=/var/cache/debs/$shell" \
-            "${shell_packages[@]}" || return 1
+            "${shell_packages[@]}" "$@" || return 1
     # Debian starts a cluster of one node by default.
     chroot shell systemctl --quiet disable corosync pacemaker && rm -f shell/etc/corosync/corosync.conf &&
         printf '127.0.0.1 localhost\n%s n1\n%s n2\n%s n3\n' "$(address n1)" "$(address n2)" "$(address n3)" >shell/etc/hosts || return 1
     # The machines have no mirror, so apt-get finds the packages that diskhb recommends in its cache.
     cp shell/var/cache/debs/recommended/*.deb shell/var/cache/apt/archives/ && umount shell
+}
+download_more() { # PACKAGE...
+    [ $# = 0 ] || { chroot shell apt-get update -qq && chroot shell apt-get install -y -qq --no-install-recommends \
+        --download-only -o "Dir::Cache::archives=/var/cache/debs/$shell" "$@"; }
 }
 start() { layer "$1" shell && boot "$1" "$loop"; }
 

@@ -53,9 +53,12 @@ class checker {
                     "SBD's device ({1} ms), which overrides SBD_WATCHDOG_TIMEOUT: SBD would "
                     "distrust Corosync's quorum; lower sync_timeout, or stop the cluster, run sbd "
                     "-d {2} -1 {3} -4 {4} create, and set stonith-timeout (or fencing-timeout) to "
-                    "more than {4} s",
+                    "more than {4} s{5}",
                     sync_timeout.count(), device.watchdog->count(), device.path, needed_s,
-                    2 * needed_s));
+                    2 * needed_s,
+                    input_.config.nodes.size() == 2 ? "; two nodes can do without a quorum disk, "
+                                                      "see /usr/share/doc/diskhb/quorum-disk.md"
+                                                    : ""));
         }
     }
 
