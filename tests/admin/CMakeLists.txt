@@ -21,6 +21,7 @@ add_admin_test(rootless 120)
 add_admin_test(watchdog 180)
 add_admin_test(agents 300)
 add_admin_test(documents 60)
+add_admin_test(advice_list 60)
 add_admin_test(tools 120)
 add_admin_test(cluster_status 60)
 add_admin_test(setup 300)
@@ -45,6 +46,9 @@ add_admin_test(upgrade 2400 close)
 add_admin_test(upgrade 2400 standby)
 add_admin_test(upgrade 2400 relay)
 add_admin_test(corosync_crash 1800)
+add_admin_test(advice 3000 networkd)
+add_admin_test(advice 3000 network-manager)
+add_admin_test(sbd_pair 1800)
 add_admin_test(life 3000 ring)
 add_admin_test(life 3000 tie-breaker)
 
@@ -56,18 +60,18 @@ set_tests_properties(${daemons} PROPERTIES ${DISKHB_WAITS} RESOURCE_LOCK admin_w
 # Clusters in containers.
 set(clusters admin.from_clone admin.machines admin.first_setup.pcs admin.first_setup.crm
     admin.life.ring admin.life.tie-breaker admin.attributes admin.upgrade.close admin.upgrade.standby
-    admin.upgrade.relay admin.corosync_crash)
+    admin.upgrade.relay admin.corosync_crash admin.advice.networkd admin.advice.network-manager admin.sbd_pair)
 set_tests_properties(${clusters} PROPERTIES ${DISKHB_PACEMAKER})
 # These depend on time, so they run with the cluster tests, not beside tests that compute.
 set_property(TEST admin.rootless admin.setup_files.Apply ${daemons} ${clusters} APPEND PROPERTY LABELS timed)
 
-tests_need("" admin.documents admin.tools admin.cluster_status)
+tests_need("" admin.advice_list admin.documents admin.tools admin.cluster_status)
 tests_need(systemd-analyze admin.units)
 tests_need(promtool admin.alerts)
 tests_need("namespaces ip nft" admin.routes)
 
 # CI has all that neither build packages nor need a Debian root.
-quick_tests(admin.units admin.documents admin.tools admin.cluster_status admin.routes admin.alerts)
+quick_tests(admin.units admin.advice_list admin.documents admin.tools admin.cluster_status admin.routes admin.alerts)
 slow_tests(tools admin.agents admin.setup admin.setup_files.Shapes admin.setup_files.Apply)
 foreach(part ring quorum tools)
     slow_tests(${part} admin.rootless ${daemons})
@@ -75,4 +79,5 @@ endforeach()
 
 # What tests/run --full also runs on the other Debian suite.
 set_property(TEST admin.units admin.setup admin.tools admin.agents admin.packages
-    admin.first_setup.pcs admin.first_setup.crm admin.attributes APPEND PROPERTY LABELS smoke)
+    admin.first_setup.pcs admin.first_setup.crm admin.attributes admin.advice.networkd
+    admin.advice.network-manager APPEND PROPERTY LABELS smoke)
