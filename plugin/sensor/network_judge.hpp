@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Judges the network to one address of another node by the replies to probes
-// (doc/design/path-choice.md, "Probes"). A pure state machine; not thread-safe.
+// (doc/design/traffic.md, "The judgement"). A pure state machine; not thread-safe.
 //
 // It counts probes instead of time, and a probe is lost only once a later one was answered. So a
 // node that stalls, at either end, does not look like a faulty network.

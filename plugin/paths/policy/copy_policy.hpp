@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Decides which of knet's packets to one address also go over the volume
-// (doc/design/path-choice.md, "Copies"). A pure state machine that allocates only in its
+// (doc/design/traffic.md, "Duplicates"). A pure state machine that allocates only in its
 // constructor; not thread-safe.
 #pragma once
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Turns a described value into a sequence of numbers, and its type into a layout that names them
-// (doc/design/path-choice.md, "Saved decisions"). Pure functions; thread-safe.
+// (doc/design/episodes.md, "Saved decisions"). Pure functions; thread-safe.
 #pragma once
 
 #include <boost/describe.hpp>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Keeps the latest steps of a policy, and its state before the oldest, and makes a file of them
-// (doc/design/path-choice.md, "Saved decisions"). No I/O; not thread-safe.
+// (doc/design/episodes.md, "Saved decisions"). No I/O; not thread-safe.
 #pragma once
 
 #include <deque>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// When the ring may join hosts without Corosync (doc/design/path-choice.md, "Without Corosync").
+// When the ring may join hosts without Corosync (doc/design/without-corosync.md).
 // Pure functions and state machines, which count steps of 100 ms; not thread-safe.
 #pragma once
 
