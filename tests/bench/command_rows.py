@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """How long the commands take in a cluster with Pacemaker: healthy, with a volume that hangs, and with a dead node."""
+import os
 import statistics
 import time
 
@@ -45,7 +46,10 @@ def commands(options, raw):
             pacemaker.start()
             pacemaker.configure("primitive fence stonith:fence_lab params pcmk_host_check=none", "primitive web-ip ocf:heartbeat:IPaddr2 params ip=10.77.0.100 cidr_netmask=24")
             lab.install(True)
-            done = diskhb(first, "setup", "--volume", lab.volume.path(first), "--seconds", "0", "--apply")
+            volume = lab.volume.path(first)  # the set-up needs one name on all nodes
+            for node in lab.nodes[1:]:
+                node.run(["mount", "--bind", os.path.dirname(lab.volume.path(node)), os.path.dirname(volume)])
+            done = diskhb(first, "setup", "--volume", volume, "--seconds", "0", "--apply")
             if done.returncode != 0:
                 raise LabError(f"the set-up has failed: {done.stdout}{done.stderr}")
             pacemaker.wait_idle()
