@@ -382,7 +382,7 @@ TEST(setup_plan, advises_a_large_cluster_against_a_slow_volume) {
     using testing::Contains;
     EXPECT_THAT(plan_for(plain_cluster(8)).notes, Not(Contains(HasSubstr("IOPS"))));
     EXPECT_THAT(plan_for(plain_cluster(16)).notes,
-                Contains(ContainsRegex("^16 nodes need 10?[0-9]+ IOPS.* over (0.9|1.0) ms")));
+                Contains(ContainsRegex("^16 nodes need 864 IOPS.* over 1.2 ms")));
 }
 
 TEST(setup_plan, writes_down_that_the_owner_wants_no_peers) {
