@@ -68,8 +68,8 @@ network_state state_in(unsigned bits) {
 }
 
 standing standing_in(unsigned bits) {
-    return bits > static_cast<unsigned>(standing::lossy) ? standing::unknown
-                                                         : static_cast<standing>(bits);
+    return bits > static_cast<unsigned>(standing::by_witness) ? standing::unknown
+                                                              : static_cast<standing>(bits);
 }
 
 // Takes the witness from the front of `bytes`.
