@@ -21,9 +21,7 @@ namespace {
 struct check_command {
     std::string config = daemon::config_path_default;
     std::string socket = control_socket_default;
-    std::string conf;
     bool local = false;
-    bool for_check = false;
     bool for_watch = false;
     bool for_status = false;
     bool for_metrics = false;
@@ -36,15 +34,9 @@ struct check_command {
 // The process that asks judges the cluster itself.
 control::cluster_check_output check_this_node(const check_command& command) {
     try {
-        // `setup --check` needs no diskhb.toml, and may name another corosync.conf.
-        auto config = command.for_check ? read_host_config_if_any(command.config)
-                                        : read_host_config(command.config);
-        config.corosync_conf = command.conf.empty() ? config.corosync_conf : command.conf;
+        const auto config = read_host_config(command.config);
         auto input = survey_node(config, command.socket, command.for_watch);
-        if (command.for_check) {
-            add_warnings(config, input);
-        }
-        if (!command.for_watch && (input.users.has_dlm || input.users.dlm_uses_sctp)) {
+        if (command.for_status && (input.users.has_dlm || input.users.dlm_uses_sctp)) {
             ask_others(input.cluster, config, command.socket);
             add_dlm_of_cluster(input);
         }
@@ -84,7 +76,7 @@ int run_check(const check_command& command) {
         fmt::print("nothing needs the ring now\n");
         return exit_ok;
     }
-    if (command.for_watch || command.for_status || command.for_check) {
+    if (command.for_watch || command.for_status) {
         print_output(check_this_node(command));
         return exit_ok;
     }
@@ -134,8 +126,6 @@ verb add_check(CLI::App& app) {
         ->excludes(json, nagios);
     command->add_flag("-v,--verbose", options->verbose,
                       "also print the notes, and what happens in each fault");
-    command->add_option("--corosync", options->conf, "")->group("");
-    command->add_flag("--for-check", options->for_check, "")->group("");
     command->add_flag("--for-status", options->for_status, "")->group("");
     command->add_flag("--for-metrics", options->for_metrics, "")->group("");
     command->add_flag("--for-watch", options->for_watch, "")->group("");

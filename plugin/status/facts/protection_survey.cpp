@@ -20,15 +20,12 @@ namespace {
 
 // During a fault, a name server may be lost too, and the status must not wait for it.
 constexpr std::chrono::seconds urgent_check_timeout{3};
-// The warnings ask LVM, which is slow on a host with many LUNs.
-constexpr std::chrono::seconds own_check_timeout = 2 * check_timeout;
 
-// Any call that names a volume can hang with it, and only another process can be left behind.
 control::cluster_check_output check_in_child(const host_config& config, const std::string& socket,
-                                             const char* purpose, std::chrono::seconds timeout) {
+                                             bool is_watch, std::chrono::seconds timeout) {
     const auto done =
-        daemon::run_one({{daemon::own_program(), "check", purpose, "--json", "--config",
-                          config.path, "--corosync", config.corosync_conf, "--socket", socket}},
+        daemon::run_one({{daemon::own_program(), "check", is_watch ? "--for-watch" : "--for-status",
+                          "--json", "--config", config.path, "--socket", socket}},
                         timeout);
     std::optional<control::cluster_check_output> told;
     if (control::read_json(control::parse_json(done.output), told) && told) {
@@ -126,14 +123,15 @@ cluster_check check_cluster(const host_config& config, const std::string& socket
     if (daemon::has_host_list(config.root)) {
         return check_hosts(config, socket);
     }
-    auto picture = look_here(config, socket);
-    auto own = std::async(std::launch::async, check_in_child, std::cref(config), socket,
-                          "--for-check", own_check_timeout);
-    if (with_others) {
-        ask_others(picture, config, socket, check_timeout);
+    auto input = survey_node(config, socket);
+    add_warnings(config, input);
+    auto& picture = input.cluster;
+    if (with_others || input.users.has_dlm || input.users.dlm_uses_sctp) {
+        ask_others(picture, config, socket, with_others ? check_timeout : std::chrono::seconds(0));
+        add_dlm_of_cluster(input);
     }
     add_story(picture, socket);
-    picture.notes[picture.local_node_id].check = own.get();
+    picture.notes[picture.local_node_id].check = check_node(input);
     return judge_all(picture, with_others);
 }
 
@@ -149,8 +147,8 @@ cluster_state survey_protection(const host_config& config, const std::string& so
         return std::move(*present);
     }
     const auto timeout = present ? urgent_check_timeout : check_timeout;
-    auto own = std::async(std::launch::async, check_in_child, std::cref(config), socket,
-                          is_watch ? "--for-watch" : "--for-status", timeout);
+    auto own = std::async(std::launch::async, check_in_child, std::cref(config), socket, is_watch,
+                          timeout);
     ask_others(picture, config, socket, timeout);
     if (!is_watch) {
         add_story(picture, socket);
