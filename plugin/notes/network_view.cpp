@@ -111,10 +111,14 @@ std::optional<network_view> take_network(std::span<const std::byte>& bytes) {
     return found;
 }
 
-// Behind a closed gate a node misses nobody, so its standings say nothing.
+// Behind a closed gate a node misses nobody, so its standings say nothing. Without a gateway, the
+// relay of version 0.6.0 works only now and then.
 summary summary_of(const network_report& report) {
     const bool is_all_served = std::ranges::all_of(report.networks, [](const network_view& each) {
-        return is_lost(each.state) ? each.stands == standing::relayed : is_served(each.stands);
+        const bool is_used = each.clients != net::client_sign::none || each.has_storage;
+        const bool has_witness =
+            is_used ? each.state == network_state::answers : !is_lost(each.state);
+        return each.stands == standing::relayed || (each.stands == standing::hears && has_witness);
     });
     const bool is_closed = report.split && report.split->gate == ring_gate::closed;
     return is_all_served && !is_closed ? summary::served : summary::unknown;
