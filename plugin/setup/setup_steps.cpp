@@ -265,7 +265,7 @@ class step_maker {
             round_.target.rings.empty() ? action_list() : keep_addresses(input_.host.managers);
         step.what = !step.actions.empty() ? step.what
                     : keeping.empty()     ? "let the daemons read their files"
-                                          : "make the network manager keep addresses";
+                                          : "set where the network manager keeps addresses";
         append(step.actions, keeping);
         for (const word_list& command : input_.host.repairs) {
             step.actions.push_back({command});

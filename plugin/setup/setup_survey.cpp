@@ -102,8 +102,7 @@ void survey_network(plan_facts& input) {
         }
     }
     input.host.firewall = daemon::read_firewall();
-    input.host.managers = survey_managers(input.config, input.conf,
-                                          input.wish.relay.value_or(input.config.has_relay()));
+    input.host.managers = survey_managers(input.config, input.conf);
 }
 
 void survey_services(plan_facts& input) {

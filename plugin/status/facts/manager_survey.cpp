@@ -99,8 +99,7 @@ bool fails_with_corosync(const net::host_ports& host, int index,
     });
 }
 
-manager_facts survey_managers(const host_config& config, const corosync::corosync_conf& conf,
-                              bool has_relay) {
+manager_facts survey_managers(const host_config& config, const corosync::corosync_conf& conf) {
     net::netlink kernel;
     kernel.limit_waiting(std::chrono::seconds(2), std::chrono::seconds(4));
     std::set<std::string> of_rings;
@@ -115,9 +114,9 @@ manager_facts survey_managers(const host_config& config, const corosync::corosyn
     }
     const auto of_corosync = addresses_on_network(conf, config.links());
     for (const net::attached_network& each : networks) {
-        // NetworkManager removes a virtual IP too. While Corosync goes on, only that moves it.
-        const bool needs_loss =
-            !has_relay && !fails_with_corosync(host, each.link.index, of_corosync);
+        // NetworkManager removes a virtual IP too. While Corosync goes on, only that moves it, and
+        // a switch may not let the relay carry it.
+        const bool needs_loss = !fails_with_corosync(host, each.link.index, of_corosync);
         if (needs_loss &&
             facts.of_network_manager.find(keeping_section(each.link.name)) != std::string::npos) {
             facts.to_release.push_back(each.link.name);

@@ -38,8 +38,7 @@ std::string keeping_section(const std::string& interface);
 bool fails_with_corosync(const net::host_ports& host, int index,
                          const std::vector<net::ip_address>& of_corosync);
 
-manager_facts survey_managers(const host_config& config, const corosync::corosync_conf& conf,
-                              bool has_relay);
+manager_facts survey_managers(const host_config& config, const corosync::corosync_conf& conf);
 
 std::vector<finding> manager_findings(const manager_facts& facts);
 

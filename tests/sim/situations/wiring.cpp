@@ -172,8 +172,7 @@ bool wiring::loses_addresses(unsigned network) const {
     const bool takes_corosync =
         the.nics == nics_kind::trunk ||
         (the.links.size() == 1 && the.links.front() == network && !is_mesh(network));
-    const bool has_drop_in =
-        at_.has_diskhb && (!the.removes_virtual_ip || the.has_relay || takes_corosync);
+    const bool has_drop_in = at_.has_diskhb && (!the.removes_virtual_ip || takes_corosync);
     return the.addresses_last && !has_drop_in;
 }
 
