@@ -206,5 +206,13 @@ TEST_F(path_config_test, is_added_by_a_first_setup_to_a_file_that_does_not_decid
     EXPECT_EQ(cli::plan_for(input).new_config, input.config.text);
 }
 
+TEST_F(path_config_test, is_edited_in_a_file_that_begins_with_a_byte_order_mark) {
+    auto input = before_setup();
+    input.config = cli::parse_host_config(
+        "\xef\xbb\xbf[paths]\nstop_deadline_s = 9\n[[ring]]\nlink = 1\nvolume = '/dev/x'\n",
+        "d.toml");
+    EXPECT_THAT(cli::plan_for(input).new_config, testing::Not(HasSubstr("stop_deadline_s")));
+}
+
 }  // namespace
 }  // namespace diskhb::ringd::path_config_tests

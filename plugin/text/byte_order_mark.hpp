@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Some editors begin a file with this mark. A pure function; thread-safe.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace diskhb::cli {
+
+inline std::string without_byte_order_mark(const std::string& text) {
+    constexpr std::string_view mark = "\xef\xbb\xbf";
+    return text.substr(text.starts_with(mark) ? mark.size() : 0);
+}
+
+}  // namespace diskhb::cli
