@@ -146,21 +146,24 @@ TEST(standings, tell_version_0_6_0_whether_all_networks_are_served) {
         const node_note note = encode(view);
         return std::to_integer<unsigned>(note.bytes()[older_note(view, 0).size() - 1]) & 3U;
     };
-    path_view view = view_with({hears, relayed});
-    view.report->networks[0].state = rules::network_state::answers;
+    const auto beside = [](standing second) {
+        path_view view = view_with({hears, second});
+        view.report.value().networks.at(0).state = rules::network_state::answers;
+        return view;
+    };
     for (const standing each : {unknown, no_carrier, silent, lossy}) {
-        path_view other = view;
-        other.report->networks[1].stands = each;
-        EXPECT_EQ(bits_of(other), 1U);
+        EXPECT_EQ(bits_of(beside(each)), 1U);
     }
-    view.report->networks[1].state = rules::network_state::no_carrier;
+    path_view view = beside(relayed);
+    network_report& report = view.report.value();
+    report.networks.at(1).state = rules::network_state::no_carrier;
     EXPECT_EQ(bits_of(view), 3U);
-    path_view closed = view;
-    closed.report->split = {.gate = rules::ring_gate::closed};
-    EXPECT_EQ(bits_of(closed), 1U);
+    report.split = {.gate = rules::ring_gate::closed};
+    EXPECT_EQ(bits_of(view), 1U);
+    report.split = {.gate = rules::ring_gate::open};
     for (const auto each : {rules::network_state::silent, rules::network_state::unknown,
                             rules::network_state::without_gateway}) {
-        view.report->networks[0].state = each;
+        report.networks.at(0).state = each;
         EXPECT_EQ(bits_of(view), 1U);
     }
 }
