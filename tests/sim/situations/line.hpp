@@ -78,7 +78,6 @@ struct line {
     gateway_kind gateway = gateway_kind::plain;
     switch_kind switches = switch_kind::plain;
     std::optional<time> addresses_last;  // without a carrier, under a network manager
-    bool removes_virtual_ip = false;     // with them; systemd-networkd removes only its own
 
     server_kind server = server_kind::host;
     unsigned serves_on = 0;
@@ -87,6 +86,7 @@ struct line {
     std::vector<service> services;
 
     bool has_relay = false;
+    bool removes_virtual_ip = false;  // with the addresses; systemd-networkd removes only its own
     sensor_kind sensor = sensor_kind::sound;
     bool has_blip = false;
     std::vector<fault> faults;
