@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "hearing.hpp"
 
+#include <boost/range/adaptor/reversed.hpp>
+
 #include "../world.hpp"
 #include "plugin/history/history_text.hpp"
 #include "plugin/history/outage_story.hpp"
@@ -72,7 +74,7 @@ class examiner {
         if (the_.has_trace) {
             result_.trace = std::move(trace);
             for (const auto& record : records(all, all_time)) {
-                for (const auto& each : record.episodes | std::views::reverse) {
+                for (const auto& each : boost::adaptors::reverse(record.episodes)) {
                     result_.trace.push_back(
                         text_of({{each, {record.node}, each.ended_ms.value_or(record.now_ms)},
                                  {each.node}}));

@@ -39,7 +39,7 @@ void recorder::step(const daemon_surroundings& around, std::span<const recorder>
         return;
     }
     if (!diskhbd_) {
-        diskhbd_.emplace(own->incarnation_);
+        diskhbd_.emplace(diskhbd{own->incarnation_});
         diskhbd_->read_at = at.now;
     }
     send_actions(at.now);

@@ -123,7 +123,7 @@ statement_judge::claim statement_judge::of_pairs(const history::topic& told, nod
     };
     return {is_impaired(~0U), link_lag,
             [=](const moment& then) { return is_impaired(then.running)(then); }};
-}
+}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): std::function frees its target
 
 statement_judge::claim statement_judge::of_loss(const history::topic& told, unsigned node) const {
     const node_set tellers = set_of(told.tellers) & ~only(node);
