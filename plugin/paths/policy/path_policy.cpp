@@ -371,11 +371,18 @@ partition_map path_policy::judge_split(const moment& at, const view_map& running
     partition_map found = joined.empty()      ? partition_map()
                           : joined == running ? partitions_
                                               : map_for(joined);
-    const auto unseen =
-        std::ranges::find_if(states_, [](const auto& each) { return each.second.lacks_ring; });
-    if (is_proven(found.verdict) && unseen != states_.end()) {
+    // A member that has just fallen silent may be paused or cut off. The rest would fence it if
+    // the ring joined them, and the control would not.
+    const bool has_carried = std::ranges::any_of(
+        states_, [](const auto& each) { return each.second.gate.has_carried(); });
+    const auto unseen = std::ranges::find_if(at.input.peers, [&](const peer_sight& peer) {
+        return states_.at(peer.node_id).lacks_ring ||
+               (!has_carried && peer.silent_for && !peer.is_running() &&
+                *peer.silent_for < at.rules.token + at.rules.consensus);
+    });
+    if (is_proven(found.verdict) && unseen != at.input.peers.end()) {
         found.verdict = split_verdict::no_evidence;
-        found.node_id = unseen->first;
+        found.node_id = unseen->node_id;
     }
     return found;
 }

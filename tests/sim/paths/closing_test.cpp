@@ -367,6 +367,16 @@ TEST(evidence, is_missing_beside_a_member_without_a_ring) {
     }
 }
 
+TEST(evidence, is_missing_beside_a_member_that_has_just_fallen_silent) {
+    closing_world world(3, {shared});
+    world.ring.set_all_of(3, 3, false);
+    world.set_switch(cable);
+    world.run(2 * bound);
+    for (int second = 0; second < 60; ++second, world.run(1s)) {
+        ASSERT_FALSE(world.reach().has(1, 2)) << "they would fence the third";
+    }
+}
+
 TEST(evidence, needs_no_view_of_a_node_that_has_died_before) {
     closing_world world(3, {shared});
     world.ring.set_all_of(3, 3, false);
