@@ -14,30 +14,32 @@
 namespace diskhb::net {
 namespace {
 
-constexpr std::uint16_t frame_type = 0x88b5;       // IEEE 802's first one for local use
 constexpr std::uint32_t frame_magic = 0x66626864;  // "dhbf"
 constexpr std::size_t frame_bytes = 8;
-constexpr unsigned frames_most = 4096;
 
 }  // namespace
 
+void broadcast(int fd, int interface_index, std::uint16_t type, std::span<const std::byte> bytes) {
+    sockaddr_ll all{AF_PACKET, htons(type), interface_index, 0, 0, ETH_ALEN, {}};
+    std::memset(all.sll_addr, 0xff, ETH_ALEN);
+    (void)sendto(fd, bytes.data(), bytes.size(), 0, reinterpret_cast<const sockaddr*>(&all),
+                 sizeof all);
+}
+
 frame_socket::frame_socket()
-    : fd_(socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, htons(frame_type))) {}
+    : fd_(socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, htons(type))) {}
 
 void frame_socket::send(int interface_index, std::uint32_t call_sign) {
-    sockaddr_ll all{AF_PACKET, htons(frame_type), interface_index, 0, 0, ETH_ALEN, {}};
-    std::memset(all.sll_addr, 0xff, ETH_ALEN);
     std::array<std::byte, ETH_ZLEN - ETH_HLEN> bytes{};
     store(bytes, 0, frame_magic);
     store(bytes, 4, call_sign);
-    (void)sendto(fd_.get(), bytes.data(), bytes.size(), 0, reinterpret_cast<const sockaddr*>(&all),
-                 sizeof all);
+    broadcast(fd_.get(), interface_index, type, bytes);
 }
 
 std::vector<std::pair<int, std::uint32_t>> frame_socket::heard() {
     std::vector<std::pair<int, std::uint32_t>> found;
     std::array<std::byte, frame_bytes> buffer{};
-    for (unsigned count = 0; count < frames_most; ++count) {
+    for (unsigned count = 0; count < read_most; ++count) {
         const auto got = receive_packet(fd_.get(), buffer);
         if (!got) {
             break;

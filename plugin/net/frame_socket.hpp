@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,9 @@ namespace diskhb::net {
 
 class frame_socket {
   public:
+    static constexpr std::uint16_t type = 0x88b5;  // IEEE 802's first one for local use
+    static constexpr unsigned read_most = 4096;    // frames in one call
+
     frame_socket();
 
     void send(int interface_index, std::uint32_t call_sign);
@@ -22,5 +26,8 @@ class frame_socket {
   private:
     owned_fd fd_;
 };
+
+// On a packet socket of the type SOCK_DGRAM. A frame that cannot be sent is lost.
+void broadcast(int fd, int interface_index, std::uint16_t type, std::span<const std::byte> bytes);
 
 }  // namespace diskhb::net

@@ -127,12 +127,9 @@ host_reading sensor::read_host(bool is_due) {
 }
 
 std::vector<answer> sensor::answers() {
-    std::vector<answer> all;
+    std::vector<answer> all = frames_.answers();
     for (const auto& [index, who] : neighbours_.answers()) {
         all.push_back({question_kind::arp, index, who.address, 0, who.mac});
-    }
-    for (const auto& [index, call_sign] : frames_.heard()) {
-        all.push_back({question_kind::frame, index, {}, call_sign});
     }
     for (const net::ping_socket* const socket : {&pings_, &pings6_}) {
         for (const auto& each : socket->replies()) {
@@ -159,7 +156,7 @@ std::vector<answer> sensor::relayed_answers() {
 void sensor::ask(const outgoing_question& one) {
     const net::ip_family family = one.address.family;
     if (one.kind == question_kind::frame) {
-        frames_.send(one.interface_index, one.token);
+        frames_.send(one.interface_index, one.token, reader_.tables().get());
     } else if (one.kind == question_kind::ping) {
         (family == net::ip_family::v4 ? pings_ : pings6_)
             .send({one.interface_index, one.address, one.token}, one.sender, one.identifier);

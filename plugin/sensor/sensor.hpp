@@ -6,10 +6,10 @@
 
 #include <mutex>
 
-#include "plugin/net/frame_socket.hpp"
 #include "plugin/net/neighbour_socket.hpp"
 #include "plugin/net/ping_socket.hpp"
 #include "plugin/sensor/forwarding_watch.hpp"
+#include "plugin/sensor/frame_exchange.hpp"
 #include "plugin/sensor/host_reader.hpp"
 #include "plugin/sensor/roll_call.hpp"
 #include "plugin/sensor/sensor_core.hpp"
@@ -47,7 +47,7 @@ class sensor {
     host_reader reader_{kernel_};
     std::shared_ptr<mnl_socket> events_;
     net::neighbour_socket neighbours_;
-    net::frame_socket frames_;
+    frame_exchange frames_{kernel_};
     net::ping_socket pings_{net::ip_family::v4};
     net::ping_socket pings6_{net::ip_family::v6};
     relay_way relay_;

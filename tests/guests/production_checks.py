@@ -292,8 +292,8 @@ def host_switch(lab):
 
 
 def host_vlan(lab):
-    """The switch drops Corosync's VLAN"""
-    return compare(lab, lose_vlan)
+    """The switch drops Corosync's VLAN: nobody is fenced"""
+    return compare(lab, lose_vlan, must_stay=True)
 
 
 def host_cables(lab):

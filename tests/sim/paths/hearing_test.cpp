@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "plugin/sensor/node_hearing.hpp"
+#include "plugin/sensor/vlan_hearing.hpp"
 
 namespace diskhb::paths_sim::hearing_tests {
 namespace {
@@ -57,6 +58,27 @@ TEST_F(split_network, gives_arp_its_time_when_a_silence_ends) {
 TEST_F(split_network, remembers_pings_whose_replies_have_gone_into_the_ring) {
     EXPECT_FALSE(run(3, {frame, {question_kind::ping, ring, other}}));
     EXPECT_FALSE(run(100, {frame}));
+}
+
+TEST(guests_vlans, must_all_pass_a_node_again_and_again) {
+    ringd::vlan_hearing hearing({30, 40});
+    EXPECT_FALSE(hearing.take({1, 4711}));
+    EXPECT_FALSE(hearing.take({30, 4711}));
+    EXPECT_FALSE(hearing.take({40, 4712})) << "that is another node";
+    EXPECT_TRUE(hearing.take({40, 4711}));
+    for (int step = 0; step < 10; ++step) {
+        EXPECT_FALSE(hearing.take({30, 4711}));
+    }
+}
+
+TEST(guests_vlans, of_another_node_get_frames_too) {
+    ringd::vlan_hearing hearing({});
+    EXPECT_TRUE(hearing.take({30, 4711}));
+    EXPECT_EQ(hearing.called(), std::set<std::uint16_t>{30});
+    for (std::uint16_t vlan_id = 1; vlan_id < 4000; ++vlan_id) {
+        hearing.take({vlan_id, vlan_id});
+    }
+    EXPECT_EQ(hearing.called().size(), ringd::vlan_hearing::called_most);
 }
 
 }  // namespace
