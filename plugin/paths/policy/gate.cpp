@@ -73,9 +73,12 @@ void gate::shut(const path_rules& settings, peer_case is, closing_cause cause, t
         state_ = gate_state::held;
         for_ = {};
     }
-    // The end of a fault must not hide what it was.
+    // The end of a fault must not hide what it was. But at its begin, `peers` needs a moment.
+    const bool is_passing =
+        cause_.reason == closing_reason::no_evidence ||
+        (cause_.reason == closing_reason::uncarried_subnet && state_ == gate_state::held);
     if (cause.reason != closing_reason::no_evidence || cause_.reason == closing_reason::none ||
-        (cause_.reason == closing_reason::no_evidence && !is_unheard)) {
+        (is_passing && !is_unheard)) {
         cause_ = cause;
     }
     if (!is_unheard && for_ >= news_after) {
