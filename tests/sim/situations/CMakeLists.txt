@@ -28,4 +28,9 @@ set_tests_properties(situations.simulate PROPERTIES ${DISKHB_COMPUTES} TIMEOUT 9
     ENVIRONMENT "DISKHB_BUILD=${PROJECT_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
 quick_tests(situations.simulate)
 
+add_test(NAME situations.flapping COMMAND ${PROJECT_SOURCE_DIR}/tests/lab/run situations/test_flapping.py)
+set_tests_properties(situations.flapping PROPERTIES ${DISKHB_COMPUTES} TIMEOUT 600 LABELS sim
+    ENVIRONMENT "DISKHB_BUILD=${PROJECT_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
+quick_tests(situations.flapping)
+
 add_subdirectory(truth)
