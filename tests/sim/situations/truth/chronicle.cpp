@@ -17,7 +17,11 @@ network_truth network_now(const daemon_surroundings& around, unsigned network) {
         found.dark |= if_so(!wires.has_carrier(node, network), node);
         found.without_address |= if_so(!wires.has_address(node, network), node);
         found.without_pings |= if_so(loses(gateway, packet::ping), node);
-        found.without_arp |= if_so(loses(gateway, packet::arp), node);
+        for (const place_kind place : around.at.the.places) {
+            const unsigned client = place == place_kind::near ? near_client : room_client;
+            found.without_client |=
+                if_so(place != place_kind::far && loses(client, packet::ping), node);
+        }
         for (unsigned other = 0; other < node; ++other) {
             if (loses(other, packet::corosync) || loses(other, packet::probe)) {
                 found.impaired[node] |= only(other);

@@ -11,7 +11,7 @@ struct network_truth {
     node_set dark = 0;
     node_set without_address = 0;
     node_set without_pings = 0;    // to and from the gateway, or some of them
-    node_set without_arp = 0;      // likewise
+    node_set without_client = 0;   // likewise for a client, which may be their only witness
     by_node<node_set> impaired{};  // a packet of Corosync or a probe can get lost, either way
 };
 

@@ -106,8 +106,13 @@ statement_judge::claim statement_judge::of_interface(const history::topic& told,
         case reason::loss:
             return running(with([=](const network_truth& net) { return net.impaired[node] != 0; }),
                            witness_lag);
-        default:
+        case reason::gateway_lost:
             return running(in(&network_truth::without_pings), witness_lag);
+        default:
+            return running(with([=](const network_truth& net) {
+                               return has(net.without_pings | net.without_client, node);
+                           }),
+                           witness_lag);
     }
 }
 
@@ -379,7 +384,10 @@ std::string statement_judge::of_words(const control::outage_output& told,
     for (const history::topic& each : topics) {
         const auto states_drop_out = [&](const control::outage_step& step) {
             const bool knows_better = !any_of(left_by(each), [&](unsigned teller) {
-                return std::ranges::count(told.fenced, name_of(teller)) == 0;
+                return std::ranges::none_of(topics, [&](const history::topic& fencing) {
+                    return fencing.is_fenced() && fencing.node == teller + 1 &&
+                           fencing.until_ms >= each.began_ms;
+                });
             });
             return step.time_ms == each.began_ms && step.text.starts_with(name_of(each.node - 1)) &&
                    contains(step.text, "dropped out") &&
