@@ -33,7 +33,9 @@ class outage_scope {
             return includes_loss(next);
         }
         // The record of a node that is reset breaks off, and goes on after its boot.
-        const bool goes_on = has(broken_off_, next.node) && next.began_ms <= until_ms_ + boot_ms;
+        const bool goes_on =
+            has(broken_off_, next.node) &&
+            next.began_ms <= until_ms_ + (has_reset_ ? boot_ms : control::relapse_ms);
         if (role_of(next.kind) == role::fault) {
             return next.began_ms <= until_ms_ ||
                    ((goes_on || is_relapse(next)) && faults_.contains({next.kind, next.node}));
@@ -50,6 +52,7 @@ class outage_scope {
             broken_off_.clear();
         }
         until_ms_ = std::max(until_ms_, next.until_ms);
+        has_reset_ |= next.kind == kind::node_lost || next.kind == kind::fencing;
         if (next.kind == kind::node_lost) {
             lost_until_ms_[next.node] = next.until_ms;
             missed_by_ms_.erase(next.node);
@@ -86,6 +89,7 @@ class outage_scope {
 
     std::int64_t until_ms_ = 0;
     std::int64_t broken_until_ms_ = 0;
+    bool has_reset_ = false;
     node_list broken_off_;  // the last that is known of them has no end
     std::set<std::pair<kind, std::uint32_t>> faults_;
     std::map<std::uint32_t, std::int64_t> lost_until_ms_;
@@ -130,10 +134,19 @@ bool attach(std::vector<outage>& all, fact& effect) {
     if (effect.times > 1 && last != nullptr && last != first) {
         last->facts.push_back(take_last_time(effect));
     }
-    if (first != nullptr) {
-        first->facts.push_back(effect);
+    if (first == nullptr) {
+        return false;
     }
-    return first != nullptr;
+    first->facts.push_back(effect);
+    // What the next outage adds to it would change this one.
+    if (first != &all.back() && effect.until_ms > std::next(first)->began_ms) {
+        fact& part = first->facts.back();
+        part.ended_ms = part.until_ms = std::max(std::next(first)->began_ms, part.last_began_ms);
+        part.end = control::episode_end::superseded;
+        part.at_most_ms = part.longest_ms =
+            std::min(part.at_most_ms, part.until_ms - part.began_ms);
+    }
+    return true;
 }
 
 // Corosync needs some seconds to return to a network that works again.
@@ -202,15 +215,22 @@ std::vector<outage> outages_of(std::vector<fact> facts) {
     }
     std::ranges::move(unexplained, std::back_inserter(all));
     std::ranges::stable_sort(all, {}, &outage::began_ms);
+    std::vector<const fact*> leaves;
     for (auto& each : facts) {
         if (role_of(each.kind) == role::consequence) {
             attach(all, each);
+        }
+        if (each.kind == kind::node_lost || each.kind == kind::node_left) {
+            leaves.push_back(&each);
         }
     }
     for (auto& each : all) {
         std::ranges::stable_sort(each.facts, {}, &fact::began_ms);
         each.began_ms = each.facts.front().began_ms;
         end_with_effects(each);
+        each.has_leaver = std::ranges::any_of(leaves, [&](const fact* leave) {
+            return leave->began_ms <= each.until_ms && each.began_ms <= leave->until_ms;
+        });
     }
     return all;
 }

@@ -15,6 +15,7 @@ struct outage {
     std::int64_t until_ms = 0;  // its end, or now
     bool is_in_force = false;
     bool is_end_known = true;
+    bool has_leaver = false;  // a node was out of the cluster meanwhile, for whatever cause
 };
 
 // `facts` are sorted by their begin, and so is the result.

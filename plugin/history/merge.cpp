@@ -329,7 +329,10 @@ const fact& last_word(const fact_list& run) {
 // How often it has begun, by the node that has counted the most. What goes on after a node has lost
 // sight of it has not begun again.
 std::uint32_t times_of(const fact_list& run) {
-    const bool has_own_word = std::ranges::any_of(run, is_own_word);
+    const bool has_own_word =
+        std::ranges::any_of(run, is_own_word) && std::ranges::none_of(run, [](const fact& each) {
+            return is_own_word(each) && each.has_ended(episode_end::unknown);
+        });
     std::map<std::uint32_t, std::uint64_t> returns;
     std::map<std::uint32_t, std::uint64_t> earlier;  // the returns before those that overlap
     std::map<std::uint32_t, const fact*> previous;
@@ -364,6 +367,19 @@ void place(fact& joined, const fact_list& told) {
     std::erase(joined.others, joined.node);
 }
 
+// One node's network may work again, and not that of all.
+bool is_repaired_in_part(const fact& joined, const fact_list& run, const fact& last) {
+    node_list repaired;
+    bool is_doubted = false;
+    for (const auto& each : run) {
+        is_doubted |= each.has_ended(episode_end::superseded) &&
+                      each.until_ms + same_episode_ms >= last.until_ms;
+        add_nodes(repaired, each.has_ended(episode_end::over) ? each.involved() : node_list());
+    }
+    return last.kind == kind::network_split && last.has_ended(episode_end::over) &&
+           (is_doubted || repaired != joined.involved());
+}
+
 fact join(const fact_list& run, viewpoint view) {
     const fact last = last_word(run);
     // While it lasts, it is what it is now; but a lost node stays lost for its first reason.
@@ -371,16 +387,19 @@ fact join(const fact_list& run, viewpoint view) {
     if (view == viewpoint::now && last.is_in_force() && last.kind != kind::node_lost) {
         std::erase_if(told, [](const fact& each) { return !each.is_in_force(); });
     }
-    fact joined = *std::ranges::min_element(told, {}, [](const fact& each) {
-        return std::tuple(!is_telling(each.reason), !is_own_word(each), each.began_ms,
+    fact joined = *std::ranges::min_element(told, {}, [&](const fact& each) {
+        const bool is_later =
+            each.kind == kind::node_lost && each.began_ms > told.front().began_ms + same_episode_ms;
+        return std::tuple(is_later, !is_telling(each.reason), !is_own_word(each), each.began_ms,
                           each.tellers);
     });
     place(joined, last.kind == kind::fencing ? fact_list{last} : told);
-    joined.began_ms = run.front().began_ms;
+    // An earlier one may have been between other nodes.
+    joined.began_ms = (is_between_nodes(joined.kind) ? told : run).front().began_ms;
     joined.until_ms = last.until_ms;
     joined.ended_ms = last.ended_ms;
-    joined.end = last.end;
-    joined.times = times_of(run);
+    joined.end = is_repaired_in_part(joined, run, last) ? episode_end::superseded : last.end;
+    joined.times = times_of(is_between_nodes(joined.kind) ? told : run);
     joined.last_began_ms =
         joined.times == 1 ? joined.began_ms : std::min(latest_begin_ms(run), joined.until_ms);
     if (last.has_ended(episode_end::failed)) {
@@ -432,6 +451,8 @@ void take_own_reasons(fact_list& run) {
         if (const auto own = std::ranges::find_if(run, is_own);
             own != run.end() && std::ranges::none_of(run, agrees)) {
             each.reason = own->reason;
+            each.began_ms = std::max(each.began_ms, own->began_ms);
+            each.last_began_ms = std::max(each.last_began_ms, each.began_ms);
         }
     }
 }

@@ -14,9 +14,11 @@ namespace {
 constexpr std::size_t steps_max = 40;
 constexpr std::size_t deeds_max = 5;
 constexpr std::size_t fenced_max = 1000;
+constexpr std::int64_t end_shows_ms = 1000;  // an episode is in force for so long after its end
 
 // The links that were down for so long that only the ring kept the nodes together; or null.
-const fact* outlasted_links(const std::vector<fact>& facts) {
+const fact* outlasted_links(const outage& told) {
+    const std::vector<fact>& facts = told.facts;
     std::vector<const fact*> partings;
     for (const auto& each : facts) {
         if (each.kind == kind::node_lost || each.kind == kind::ring_closed ||
@@ -25,8 +27,10 @@ const fact* outlasted_links(const std::vector<fact>& facts) {
         }
     }
     const auto found = std::ranges::find_if(facts, [&](const fact& links) {
-        return links.kind == kind::links_down && links.limit_ms > 0 &&
-               links.at_most_ms >= links.limit_ms &&
+        // They may stay down for the next outage.
+        const auto down_ms = std::min(links.at_most_ms - (links.is_in_force() ? end_shows_ms : 0),
+                                      told.until_ms - links.began_ms);
+        return links.kind == kind::links_down && links.limit_ms > 0 && down_ms >= links.limit_ms &&
                std::ranges::none_of(partings, [&](const fact* each) {
                    return each->meets(links, links.limit_ms) &&
                           (each->node == links.node || has(links.others, each->node));
@@ -52,7 +56,7 @@ class story_writer {
           names_(names),
           topics_(topics_of(told.facts)),
           first_(first_faults(topics_)),
-          outlasted_(outlasted_links(told.facts)) {}
+          outlasted_(outlasted_links(told)) {}
 
     control::outage_output write() {
         output_.began_ms = outage_.began_ms;
@@ -208,6 +212,16 @@ class story_writer {
                });
     }
 
+    // A node may have left while a record broke off, or by a fault that it lacks.
+    bool was_seen_whole() const {
+        const bool lacks_fault = first_.empty() && has_any(kind::ring_closed) && !is_false_alarm();
+        return outage_.is_end_known && !lacks_fault &&
+               std::ranges::none_of(topics_, [](const topic& each) {
+                   return role_of(each.kind) == role::fault &&
+                          each.has_ended(control::episode_end::unknown);
+               });
+    }
+
     // The length of the outage, which stands before it, would be taken for that of the fault.
     std::string first_extent_text() const {
         constexpr std::int64_t clearly_longer_ms = 10'000;
@@ -239,7 +253,7 @@ class story_writer {
             }
         }
         add_once(parts, has_acted() ? "" : "diskhb took no action");
-        if (!outage_.is_in_force && outage_.is_end_known && !has_any(kind::node_lost) &&
+        if (!outage_.is_in_force && was_seen_whole() && !outage_.has_leaver &&
             !has_any(kind::node_left) && !has_any(kind::fencing)) {
             parts.emplace_back(has_any(kind::ring_closed) && !first_.empty()
                                    ? "the fault ended in time, so no node left the cluster"

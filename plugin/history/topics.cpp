@@ -24,6 +24,37 @@ void take_end(topic& to, const fact& from) {
     add_nodes(to.tellers, from.tellers);
 }
 
+// Without an end that was seen, nobody knows whether it went on or began again. But a node has been
+// a member before it is lost, and has had quorum.
+bool can_repeat(const topic& earlier) {
+    if (earlier.kind == kind::node_lost || earlier.kind == kind::quorum_lost ||
+        earlier.kind == kind::fencing) {
+        return true;
+    }
+    return role_of(earlier.kind) == role::fault ? earlier.has_ended(control::episode_end::over)
+                                                : !earlier.has_ended(control::episode_end::unknown);
+}
+
+// Whether it was out of sight only while one of its nodes was fenced, and back with that node.
+bool outlasts_fencing(const topic& earlier, const fact& next, std::span<const fact> facts) {
+    const auto is_in_gap = [&](std::int64_t time_ms) {
+        return time_ms > earlier.until_ms && time_ms < next.began_ms - together_ms;
+    };
+    return earlier.has_ended(control::episode_end::unknown) &&
+           std::ranges::any_of(facts, [&](const fact& fencing) {
+               const auto shows_return = [&](const fact& each) {
+                   return each.kind == kind::node_lost
+                              ? each.has_ended(control::episode_end::over) &&
+                                    is_in_gap(each.until_ms)
+                              : each.kind != kind::fencing && has(each.tellers, fencing.node) &&
+                                    is_in_gap(each.began_ms);
+               };
+               return fencing.is_fenced() && has(earlier.involved(), fencing.node) &&
+                      std::abs(fencing.until_ms - earlier.until_ms) <= together_ms &&
+                      std::ranges::none_of(facts, shows_return);
+           });
+}
+
 std::vector<topic> fold_times(std::span<const fact> facts) {
     std::vector<topic> all;
     using outcome = std::tuple<std::optional<control::episode_end>, std::string, node_list>;
@@ -35,21 +66,14 @@ std::vector<topic> fold_times(std::span<const fact> facts) {
                              is_relay ? each.others : node_list()};
         const auto [place, is_new] = places.try_emplace(
             {each.kind, each.reason, each.node, each.network, result}, all.size());
-        if (is_new) {
+        const bool repeats = !is_new && can_repeat(all[place->second]);
+        if (is_new || !(repeats || outlasts_fencing(all[place->second], each, facts))) {
+            place->second = all.size();
             all.push_back({each, {each.node}});
             continue;
         }
         auto& known = all[place->second];
-        // What goes on after a node has lost sight of it has not begun again. A node has been a
-        // member before it is lost, and has had quorum; one that has rejoined was seen to be sound.
-        const bool goes_on =
-            known.has_ended(control::episode_end::unknown) && each.kind != kind::node_lost &&
-            each.kind != kind::quorum_lost && std::ranges::none_of(facts, [&](const fact& lost) {
-                return lost.kind == kind::node_lost && lost.has_ended(control::episode_end::over) &&
-                       lost.until_ms > known.until_ms &&
-                       lost.until_ms < each.began_ms - together_ms;
-            });
-        known.times = std::min(known.times + each.times - (goes_on ? 1 : 0), 1U << 30U);
+        known.times = std::min(known.times + each.times - (repeats ? 0 : 1), 1U << 30U);
         known.last_began_ms = known.times == 1 ? known.began_ms : each.last_began_ms;
         take_end(known, each);
     }

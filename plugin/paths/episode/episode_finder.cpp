@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "plugin/paths/episode/pair_signs.hpp"
+#include "plugin/paths/episode/repair_proof.hpp"
 
 namespace diskhb::ringd {
 namespace {
@@ -76,7 +77,7 @@ void episode_finder::follow_lives(const episode_input& input, episode_time now) 
     }
 }
 
-episode_end episode_finder::end_of(const scene& seen, const sighting& gone) const {
+std::optional<episode_end> episode_finder::end_of(const scene& seen, const sighting& gone) const {
     const auto is_successor = [&](const sighting& each) {
         return each.seen_at == seen.now && supersedes(each, gone);
     };
@@ -99,7 +100,12 @@ episode_end episode_finder::end_of(const scene& seen, const sighting& gone) cons
     } else if (gone.kind == episode_kind::ring_closed) {
         is_seen = true;
     }
-    return is_seen ? episode_end::over : episode_end::unknown;
+    if (!is_seen || is_repaired(seen, gone)) {
+        return is_seen ? episode_end::over : episode_end::unknown;
+    }
+    // Without a proof of its repair, the fault has only changed.
+    const bool may_come = seen.now - gone.seen_at < nic_signs::recovery;
+    return may_come ? std::nullopt : std::optional(episode_end::superseded);
 }
 
 }  // namespace diskhb::ringd

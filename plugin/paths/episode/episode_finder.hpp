@@ -15,7 +15,7 @@ class episode_finder {
 
   private:
     void follow_lives(const episode_input& input, episode_time now);
-    episode_end end_of(const scene& seen, const sighting& gone) const;
+    std::optional<episode_end> end_of(const scene& seen, const sighting& gone) const;
 
     std::optional<episode_time> started_at_;
     scene::life_map lives_;

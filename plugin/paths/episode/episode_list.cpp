@@ -14,6 +14,7 @@ namespace {
 
 // A smaller change of a time is only the jitter of reading two clocks.
 constexpr std::int64_t jitter_ms = 900;
+constexpr std::int64_t unseen_most_ms = 5000;  // for a fault that is said to go on
 
 void shift_times(control::episode& one, std::int64_t by_ms) {
     constexpr std::int64_t far_ms = std::int64_t{1} << 50;
@@ -45,6 +46,12 @@ void follow_countdown(control::episode& one, std::optional<episode_time> ends_at
     }
 }
 
+// A network that has not worked in between has not failed again.
+bool may_go_on(const control::episode& ended) {
+    return ended.end == episode_end::superseded && ended.kind <= episode_kind::network_split &&
+           ended.reason != episode_reason::no_carrier;
+}
+
 std::string bounded(const std::string& text) {
     return printable(std::string_view(text).substr(0, episode_list::text_bytes_most));
 }
@@ -74,19 +81,14 @@ void episode_list::follow_clock(const clock_reading& now) {
 
 // A fault that other nodes had too, or an action with another cause or outcome, was another event.
 bool episode_list::is_repeat(const entry& last, const sighting& seen) const {
-    // Each loss of a node is a change of the membership, and may cost a fencing.
-    if (seen.kind == episode_kind::node_lost ||
-        seen.since.count() - last.ended_ms.value_or(0) > control::relapse_ms) {
+    // Each loss of a node is a change of the membership, and may cost a fencing. Nobody knows what
+    // has happened out of sight.
+    if (seen.kind == episode_kind::node_lost || last.end == episode_end::unknown ||
+        seen.since.count() - last.ended_ms.value_or(0) >
+            (may_go_on(last) ? unseen_most_ms : control::relapse_ms)) {
         return false;
     }
     const auto any = [&](const auto& passes) { return std::ranges::any_of(entries_, passes); };
-    if (last.end == episode_end::unknown) {
-        // A node that has rejoined in between has been seen without it.
-        return seen.kind != episode_kind::quorum_lost && !any([&](const entry& each) {
-                   return each.kind == episode_kind::node_lost && each.end == episode_end::over &&
-                          each.ended_ms > last.ended_ms;
-               });
-    }
     // What follows from a new fault belongs to another outage.
     if (seen.kind > episode_kind::node_lost && !any([&](const entry& each) {
             return each.kind < episode_kind::node_lost && each.is_in_force() &&
@@ -122,7 +124,7 @@ episode_list::entry& episode_list::entry_for(const sighting& seen) {
                         .began_ms = since_ms,
                         .last_began_ms = since_ms}});
     }
-    last->times += last->end == episode_end::unknown ? 0 : 1;
+    last->times += may_go_on(*last) ? 0 : 1;
     last->last_began_ms = std::max(since_ms, last->ended_ms.value_or(0));
     last->ended_ms.reset();
     last->end.reset();

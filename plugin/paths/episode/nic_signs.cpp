@@ -68,7 +68,8 @@ void judge_carrier(const scene& seen, const nic_sight& nic, sign& found) {
 }
 
 // A witness that is silent for all nodes may itself be down.
-void judge_witnesses(const nic_sight& nic, const nic_company& company, sign& found) {
+void judge_witnesses(const scene& seen, const nic_sight& nic, const nic_company& company,
+                     sign& found) {
     const network_state state = nic.view.state;
     found.is_proven = company.is_answered_elsewhere;
     found.hold = 500ms;
@@ -80,7 +81,8 @@ void judge_witnesses(const nic_sight& nic, const nic_company& company, sign& fou
     }
     const bool is_reached = company.has_ways && !company.are_all_missed;
     if (state == network_state::without_gateway || (state == network_state::silent && is_reached)) {
-        found.reason = episode_reason::gateway_lost;
+        const bool has_gateway = !seen.input.networks[nic.network].gateways.empty();
+        found.reason = has_gateway ? episode_reason::gateway_lost : episode_reason::unknown;
     } else if (state == network_state::silent) {
         found.reason = episode_reason::no_answers;
     } else if (state == network_state::filtered && !is_reached) {
@@ -99,26 +101,15 @@ sign judge_nic(const scene& seen, const nic_sight& nic, const nic_company& compa
     } else if (nic.view.state == network_state::no_carrier) {
         judge_carrier(seen, nic, found);
     } else {
-        judge_witnesses(nic, company, found);
+        judge_witnesses(seen, nic, company, found);
         found.is_proven &= !seen.input.paths.is_drill;
     }
-    if (company.has_ways) {
+    // Probes that fell silent earlier than a fault takes to show had another cause.
+    if (company.has_ways && company.silent_for <= nic_signs::recovery) {
         found.since =
             seen.not_before_start(seen.now - company.silent_for, {nic.node_id, seen.own_id});
     }
     return found;
-}
-
-// Whether the probes had fallen silent for another cause, so that they cannot date this fault.
-bool is_older_than_fault(const scene& seen, const sign& found, const sign_filter& signs) {
-    constexpr episode_time shows_within = 3s;
-    const bool shows_at_once =
-        found.reason == episode_reason::no_carrier || found.reason == episode_reason::address_lost;
-    const auto is_of_other_node = [&](const sighting& each) {
-        return each.kind == episode_kind::nic_failed && each.node != found.node;
-    };
-    return found.since < seen.now - shows_within &&
-           (shows_at_once || signs.was_in_force(0ms, is_of_other_node));
 }
 
 }  // namespace
@@ -163,9 +154,6 @@ void nic_signs::step(const scene& seen, episode_time age, sign_filter& signs) {
             return each.kind == found.kind && each.node == found.node &&
                    each.network == found.network && each.reason != found.reason;
         });
-        if (is_older_than_fault(seen, found, signs)) {
-            found.since = seen.now;
-        }
         if (follows_other_reason) {
             found.since = seen.now;
             found.hold =
@@ -208,19 +196,20 @@ void nic_signs::take_end(const sighting& ended) {
     }
 }
 
-// Without its network, a node that has booted may have no Corosync, and so no view.
+// Without its network, a node that has booted may have no Corosync, and so no view that tells why.
 void nic_signs::follow_unseen(const scene& seen, sign_filter& signs) {
     std::erase_if(unseen_, [&](const sign& each) {
         const peer_sight* const peer = seen.peer(each.node);
         return peer == nullptr || peer->answering != 0 || seen.runs(each.node);
     });
-    for (sign each : unseen_) {
+    for (const sign& each : unseen_) {
         const peer_sight& peer = *seen.peer(each.node);
         if (peer.is_beating() && peer.unanswered_for >= recovery) {
-            each.since = seen.now;
-            each.is_proven = true;
-            each.hold = recovery;
-            signs.add(std::move(each));
+            signs.add({.kind = episode_kind::network_split,
+                       .node = each.node,
+                       .others = {seen.own_id},
+                       .network = seen.name_on(seen.own_id, std::nullopt),
+                       .hold = recovery});
         }
     }
 }

@@ -23,7 +23,7 @@ std::optional<episode_time> silence_of(const scene& seen, const peer_sight& peer
 
 bool has_fault(const sign_filter& signs, episode_time begun_by = episode_time::max()) {
     return signs.was_in_force(episode_time(0), [&](const sighting& each) {
-        return each.kind <= episode_kind::node_lost && each.since <= begun_by;
+        return each.kind <= episode_kind::links_down && each.since <= begun_by;
     });
 }
 
@@ -63,7 +63,12 @@ void node_signs::follow_membership(const scene& seen, const peer_sight& peer, hi
     const ring_sight ring = ring_sight_of(seen, peer);
     const bool is_member = seen.is_member(peer.node_id);
     if (is_member || seen.input.members.empty()) {
-        past.lost.reset();
+        // Corosync misses a node that has rebooted quickly only when it joins again.
+        if (past.paused_at && peer.is_beating() && peer.incarnation != past.incarnation) {
+            past.lost = loss{episode_reason::fell_silent, *std::exchange(past.paused_at, {})};
+        } else if (!past.was_member || peer.view || seen.input.members.empty()) {
+            past.lost.reset();
+        }
     } else if (past.was_member) {
         past.lost = loss_of(seen, peer, past, signs);
         if (past.lost) {
@@ -73,7 +78,8 @@ void node_signs::follow_membership(const scene& seen, const peer_sight& peer, hi
         }
     } else if (past.lost && past.lost->reason == episode_reason::kept_out) {
         if (const auto silent_for = silence_of(seen, peer); silent_for >= seen.input.rules.token) {
-            past.lost = loss{episode_reason::fell_silent, seen.now - *silent_for};
+            past.lost =
+                loss{episode_reason::fell_silent, std::max(seen.now - *silent_for, past.unread_at)};
         } else if (ring.has_stopped) {
             past.lost.reset();
         }
@@ -86,10 +92,17 @@ void node_signs::follow_membership(const scene& seen, const peer_sight& peer, hi
     if (peer.view || !peer.is_beating() || !past.was_member) {
         past.shown_at = seen.now;
     }
+    if (peer.up != 0) {
+        past.up_at = seen.now;
+    }
     if (peer.answering == 0) {
         past.unanswered_at = seen.now;
     }
+    if (seen.input.volume.is_lost) {
+        past.unread_at = seen.now;
+    }
     past.was_member = is_member;
+    past.incarnation = peer.is_beating() ? peer.incarnation : past.incarnation;
 }
 
 // Totem notices a clean leave at once, and any other only `token` + `consensus` after its first
@@ -105,13 +118,14 @@ std::optional<node_signs::loss> node_signs::loss_of(const scene& seen, const pee
                                         *silent_for < 2 * (settings.token + settings.consensus)))) {
         // Its diskhbd may have ended long before.
         const episode_time earliest = past.linked_at - seen.input.patience;
-        const episode_time last_beat = seen.now - *silent_for;
+        const episode_time last_beat = std::max(seen.now - *silent_for, past.unread_at);
         return loss{episode_reason::fell_silent, last_beat < earliest ? past.linked_at : last_beat};
     }
     if (peer.is_beating() && !peer.view && seen.now - past.shown_at >= long_ago) {
         return loss{episode_reason::corosync_ended, std::min(past.shown_at, past.linked_at)};
     }
-    const bool is_apart = seen.input.decision.closes_ring_to(peer.node_id) && peer.answering == 0;
+    const bool is_apart = seen.input.decision.closes_ring_to(peer.node_id) && peer.answering == 0 &&
+                          !ring_sight_of(seen, peer).has_stopped;
     if (seen.runs(peer.node_id) && (is_apart || was_unlinked)) {
         // A Corosync that hangs keeps its last view, and its host has answered all the time.
         const path_entry* const back = seen.entry(peer.node_id, seen.own_id);
@@ -176,9 +190,12 @@ void node_signs::add_silence(const scene& seen, const peer_sight& peer, const hi
 void node_signs::add_pause(const scene& seen, const peer_sight& peer, history& past,
                            sign_filter& signs) {
     const auto silent_for = silence_of(seen, peer);
-    if (!seen.is_member(peer.node_id) || seen.input.volume.is_lost) {
+    if (!seen.is_member(peer.node_id) || seen.input.volume.is_lost ||
+        (peer.up != 0 && !peer.is_beating())) {
         past.paused_at.reset();
-    } else if (silent_for >= stall_most && peer.up == 0 && !past.paused_at) {
+    } else if (silent_for >= stall_most && peer.up == 0 && !past.paused_at &&
+               past.up_at <=
+                   seen.now - silent_for.value_or(episode_time(0)) + seen.input.rules.token) {
         past.paused_at = seen.now - silent_for.value_or(episode_time(0));
     } else if (past.paused_at && peer.is_beating()) {
         signs.add({.kind = episode_kind::daemon_silent,

@@ -24,9 +24,12 @@ class node_signs {
     // The times are the last at which that was seen.
     struct history {
         bool was_member = false;
+        std::uint64_t incarnation = 0;
         episode_time linked_at{0};
+        episode_time up_at{0};     // a network link
         episode_time shown_at{0};  // a view
         episode_time unanswered_at{0};
+        episode_time unread_at{0};  // this node had no volume
         std::optional<loss> lost{};
         std::optional<episode_time> left_at{};    // cleanly, and no episode says so yet
         std::optional<episode_time> paused_at{};  // a member has been silent on both paths since

@@ -219,6 +219,16 @@ const way_sight* way_between(const scene& seen, node_pair nodes, std::size_t net
     return nodes.first != seen.own_id || found == seen.ways.end() ? nullptr : &*found;
 }
 
+// After a repair, knet needs some pings to find its link again.
+bool awaits_knet(const scene& seen, node_pair nodes, const way_sight* way) {
+    if (way == nullptr) {
+        return seen.entry(nodes.first, nodes.second)->is_reached;
+    }
+    const network_verdict& probes = way->found->verdict;
+    return probes.is_proven &&
+           probes.answered * network_judge::probe_interval < seen.input.patience;
+}
+
 // Probes that are dropped without a consequence are no fault.
 std::optional<sign> split_sign(const scene& seen, node_pair nodes, std::size_t network) {
     const way_sight* const way = way_between(seen, nodes, network);
@@ -234,10 +244,10 @@ std::optional<sign> split_sign(const scene& seen, node_pair nodes, std::size_t n
         found.since = seen.not_before_start(seen.now - way->silent_for, nodes);
         return found;
     }
-    if (!has_links_down) {
+    if (!has_links_down || awaits_knet(seen, nodes, way)) {
         return std::nullopt;
     }
-    // knet needs some pings to find a link again, or a firewall drops only its packets.
+    // A firewall may drop only knet's packets.
     sign found = lost_link_sign(seen, episode_kind::network_split, nodes);
     if (way != nullptr) {
         found.hold = way->found->verdict.is_proven ? seen.input.patience : witnesses_take;
@@ -359,7 +369,7 @@ void add_relays(const scene& seen, sign_filter& signs) {
         const bool works = port.proven.value_or(true) && port.shortfall.empty() && !is_given_up;
         sign found = pair_sign(episode_kind::relay, {port.node, port.neighbour},
                                !works                     ? sign_filter::steady
-                               : port.node == seen.own_id ? 0ms
+                               : port.node == seen.own_id ? sign_filter::linger
                                                           : 2 * sign_filter::steady);
         found.network =
             port.node == seen.own_id || own == seen.nics.end() ? port.interface : seen.name_on(port.node, own->network);

@@ -137,6 +137,8 @@ void scene::add_nics(std::uint32_t node_id, const rules::network_report& report)
                             first_like(*ours),
                             namesake == nullptr ? "" : namesake->link.name,
                             {each.key, each.clients, each.state, each.answered_percent}});
+            // No interface has Corosync's address there, so nothing is known about a carrier.
+            nics.back().lacks_address = each.key.is_of_cluster() && each.key.name == 0;
         }
     }
 }

@@ -45,18 +45,17 @@ void sign_filter::follow_detail(track& known, const std::string& detail) const {
 }
 
 std::vector<sighting> sign_filter::end_step(
-    const std::function<episode_end(const sighting&)>& end_of) {
+    const std::function<std::optional<episode_end>(const sighting&)>& end_of) {
     std::erase_if(tracks_,
                   [&](const track& each) { return !each.is_in_force && each.seen_at != now_; });
-    const auto is_gone = [&](const track& each) { return now_ - each.seen_at >= linger; };
     std::vector<sighting> all;
-    for (const track& each : tracks_) {
+    for (track& each : tracks_) {
         if (each.is_in_force) {
+            each.end = now_ - each.seen_at >= linger ? end_of(each) : std::nullopt;
             all.push_back(each);
-            all.back().end = is_gone(each) ? std::optional(end_of(each)) : std::nullopt;
         }
     }
-    std::erase_if(tracks_, is_gone);
+    std::erase_if(tracks_, [](const track& each) { return each.end.has_value(); });
     std::erase_if(ended_, [&](const sighting& each) {
         return now_ - each.seen_at > memory || std::ranges::any_of(all, [&](const sighting& newer) {
                    return is_same_matter(each, newer);

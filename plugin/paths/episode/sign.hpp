@@ -65,8 +65,9 @@ class sign_filter {
 
     void begin_step(episode_time now) noexcept { now_ = now; }
     void add(sign seen);
-    // `end_of` says how one has ended that is no longer seen.
-    std::vector<sighting> end_step(const std::function<episode_end(const sighting&)>& end_of);
+    // `end_of` says how one has ended that is no longer seen. It stays in force while that is open.
+    std::vector<sighting> end_step(
+        const std::function<std::optional<episode_end>(const sighting&)>& end_of);
 
     // Whether one that passes the test is in force, or was at most `ago` before.
     bool was_in_force(episode_time ago, const test& passes) const;

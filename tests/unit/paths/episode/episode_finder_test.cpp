@@ -124,10 +124,30 @@ TEST_F(episode_finder_test, tells_why_services_cannot_count_on_the_relay_once_th
     port.node = 2;
     port.neighbour = 3;
     port.proven = true;
-    ASSERT_THAT(after(100ms), ElementsAre(is(episode_kind::relay, 2)));
+    EXPECT_THAT(after(400ms), IsEmpty()) << "no client has used it yet";
+    ASSERT_THAT(after(200ms), ElementsAre(is(episode_kind::relay, 2)));
     port.shortfall = "it loses too many packets";
     EXPECT_EQ(after(500ms).at(0).detail, "");
     EXPECT_EQ(after(1s).at(0).detail, port.shortfall);
+}
+
+TEST_F(episode_finder_test, tells_a_repair_only_if_the_probes_are_answered_for_a_second) {
+    for (const unsigned answered : {3U, 10U}) {
+        network_verdict& probes = way_to(1).verdict;
+        probes.missed = 20;
+        paths.peers[0].up = 0;
+        ASSERT_THAT(after(5s), testing::Contains(is(episode_kind::network_split, 1)));
+        probes.missed = 0;
+        probes.answered = answered;
+        paths.peers[0].up = 1;
+        std::optional<episode_end> end;
+        for (int step = 0; step < 50; ++step) {
+            for (const sighting& each : after(100ms)) {
+                end = each.kind == episode_kind::network_split ? each.end : end;
+            }
+        }
+        EXPECT_EQ(end, answered == 10 ? episode_end::over : episode_end::superseded);
+    }
 }
 
 TEST_F(episode_finder_test, tells_a_lost_quorum_only_beside_a_fault) {

@@ -47,10 +47,10 @@ class episode_list_test : public testing::Test {
 TEST_F(episode_list_test, continues_a_fault_that_returns_within_half_a_minute) {
     have(episode_kind::network_split, 2s);
     pass(29s);
-    have(episode_kind::network_split, 7s, episode_end::unknown);
+    have(episode_kind::network_split, 7s, episode_end::superseded);
     have(episode_kind::network_split, 3s);
     ASSERT_THAT(all(), SizeIs(1));
-    EXPECT_EQ(all()[0].times, 2U) << "a loss of sight is no repair";
+    EXPECT_EQ(all()[0].times, 2U) << "a change of the fault is no repair";
     EXPECT_EQ(all()[0].longest_ms, 7000);
     EXPECT_EQ(all()[0].began_ms, offset_ms + 5000);
     EXPECT_EQ(all()[0].ended_ms, clocks().unix_ms);
@@ -58,6 +58,14 @@ TEST_F(episode_list_test, continues_a_fault_that_returns_within_half_a_minute) {
     have(episode_kind::network_split, 2s);
     ASSERT_THAT(all(), SizeIs(2));
     EXPECT_NE(all()[0].id, all()[1].id);
+}
+
+TEST_F(episode_list_test, says_nothing_about_a_time_out_of_sight) {
+    have(episode_kind::nic_failed, 7s, episode_end::unknown);
+    pass(10s);
+    have(episode_kind::nic_failed, 3s);
+    ASSERT_THAT(all(), SizeIs(2));
+    EXPECT_EQ(all()[0].times + all()[1].times, 2U);
 }
 
 TEST_F(episode_list_test, makes_one_of_a_day_of_flaps) {
