@@ -7,6 +7,10 @@ namespace diskhb::ringd {
 
 void frame_exchange::send(int interface_index, std::uint32_t call_sign,
                           const net::host_network* host) {
+    idle_steps_ = 0;
+    if (!arp_) {
+        arp_.emplace();
+    }
     if (host != nullptr && host->untagged_vlans.contains(interface_index) &&
         !trunks_.contains(interface_index) && !open_trunk(interface_index, *host)) {
         return;  // so no node has a proof
@@ -54,6 +58,13 @@ std::vector<answer> frame_exchange::answers() {
     std::erase_if(trunks_,
                   [](const auto& each) { return each.second.idle_steps > idle_steps_most; });
     std::vector<answer> all;
+    if (arp_ && ++idle_steps_ > idle_steps_most) {
+        arp_.reset();
+    } else if (arp_) {
+        for (const auto& [index, who] : arp_->askers()) {
+            all.push_back({question_kind::overheard, index, who.address, 0, who.mac});
+        }
+    }
     for (const auto& [index, call_sign] : frames_.heard()) {
         const auto found = trunks_.find(index);
         if (found == trunks_.end() ||

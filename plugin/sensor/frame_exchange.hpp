@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Sends and receives the frames with call signs. On a bridge that filters VLANs, they must pass
-// those of the guests. Not thread-safe.
+// those of the guests. Meanwhile it also overhears ARP. Not thread-safe.
 #pragma once
 
+#include "plugin/net/arp_listener.hpp"
 #include "plugin/net/frame_socket.hpp"
 #include "plugin/net/network_use.hpp"
 #include "plugin/sensor/question.hpp"
@@ -35,6 +36,8 @@ class frame_exchange {
 
     net::netlink& kernel_;
     net::frame_socket frames_;
+    std::optional<net::arp_listener> arp_;
+    unsigned idle_steps_ = 0;
     std::map<int, trunk> trunks_;  // by the bridge's index
 };
 

@@ -80,7 +80,9 @@ void host_reader::publish() {
 void host_reader::look_up_senders(std::span<const answer> answers) {
     for (const answer& each : answers) {
         const std::pair sender(each.interface_index, each.mac);
-        if (!tables_ || each.kind != question_kind::arp || looked_up_.contains(sender)) {
+        const bool has_mac =
+            each.kind == question_kind::arp || each.kind == question_kind::overheard;
+        if (!tables_ || !has_mac || looked_up_.contains(sender)) {
             continue;
         }
         std::vector<net::neighbour_entry> found;

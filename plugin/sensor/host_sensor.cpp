@@ -206,7 +206,9 @@ std::vector<answer> host_sensor::from_outside(const std::vector<answer>& answers
             network->second.is_witness(each.address) &&
             host_->is_inside(each.interface_index, each.mac, of_nodes_)) {
             network->second.ban(each.address);
-        } else {
+        } else if (each.kind != question_kind::overheard ||
+                   !(of_nodes_.contains(each.address) ||
+                     host_->is_inside(each.interface_index, each.mac, of_nodes_))) {
             found.push_back(each);
         }
     }

@@ -128,7 +128,7 @@ bool inquiry::hear(const moment& now, std::span<const answer> answers, bool& has
         const auto found =
             std::ranges::find(witnesses_, one.address, is_ping ? &witness::address : &witness::hop);
         if (found == witnesses_.end() || one.kind == question_kind::frame ||
-            (is_ping && role_ == role::next_hop)) {
+            one.kind == question_kind::overheard || (is_ping && role_ == role::next_hop)) {
             continue;
         }
         const bool is_routed = is_ping && found->hop != found->address;

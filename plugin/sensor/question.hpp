@@ -12,7 +12,8 @@
 namespace diskhb::ringd {
 
 // `arp` is also neighbour discovery. A frame goes to all, and another node's frame is its answer.
-enum class question_kind { arp, ping, relayed_ping, frame };
+// `overheard` is ARP that another host sends unasked. It shows only one direction.
+enum class question_kind { arp, ping, relayed_ping, frame, overheard };
 
 struct question {
     question_kind kind = question_kind::arp;

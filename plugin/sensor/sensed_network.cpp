@@ -330,8 +330,15 @@ void sensed_network::hear_nodes(const moment& now, std::span<const answer> answe
                                 question_list& questions) {
     const bool is_silent = facts_.view.state == network_state::silent;
     const auto& own = facts_.view.own_address;
-    facts_.contact = {facts_.has_carrier, !has_lost_settings(),
-                      is_silent && has_worked_ && gateways_.has_proof(witness_proof::arp)};
+    // A client that no node knows may still reach this one, and asks for the service's address.
+    hears_stranger_ =
+        is_silent && (hears_stranger_ || std::ranges::any_of(answers, [&](const answer& each) {
+                          return each.kind == question_kind::overheard &&
+                                 each.interface_index == facts_.link.index;
+                      }));
+    facts_.contact = {
+        facts_.has_carrier, !has_lost_settings(),
+        !hears_stranger_ && is_silent && has_worked_ && gateways_.has_proof(witness_proof::arp)};
     facts_.contact.heard =
         hearing_.step({facts_.link.index, own ? std::optional(own->family) : std::nullopt,
                        facts_.cluster_link.has_value(),

@@ -90,7 +90,8 @@ class sensed_network {
     std::optional<bool> is_named_;
     unsigned sign_left_ = 0;
     bool is_faulty_ = false;
-    bool has_worked_ = false;  // until the doubt began, so that a silence is news
+    bool has_worked_ = false;      // until the doubt began, so that a silence is news
+    bool hears_stranger_ = false;  // since the witnesses fell silent
     std::vector<rules::told_witness> told_;
     std::map<net::ip_address, ban_record> bans_;
     inquiry gateways_{inquiry::role::gateways};

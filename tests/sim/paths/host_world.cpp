@@ -245,6 +245,14 @@ void host_world::step_sensor(unsigned node, ringd::path_input& input) {
         asked[each.kind] += node == 1 ? 1 : 0;
         if (each.kind == ringd::question_kind::frame) {
             broadcast(node, each.interface_index);
+            if (node == 2 &&
+                lans.at(static_cast<std::size_t>(each.interface_index - 1)).has_idle_client) {
+                own.answers.push_back({ringd::question_kind::overheard,
+                                       each.interface_index,
+                                       {net::ip_family::v4, {203, 0, 113, 9}},
+                                       0,
+                                       {2, 9, 9, 9, 9, 9}});
+            }
         } else if (each.kind == ringd::question_kind::relayed_ping) {
             if (passes_relay(each)) {
                 own.relayed_answers.push_back(

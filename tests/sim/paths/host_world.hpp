@@ -33,8 +33,9 @@ struct lan {
     bool withdraws_service = false;
     bool withdraws_node = false;  // the fixed address of node 1
     bool has_guest = false;
-    bool has_stranger = false;  // in the neighbour table of node 1
-    unsigned pings_per_s = 0;   // that the gateway answers, of all nodes together; 0: all
+    bool has_idle_client = false;  // no node knows it, and only node 2 hears its ARP
+    bool has_stranger = false;     // in the neighbour table of node 1
+    unsigned pings_per_s = 0;      // that the gateway answers, of all nodes together; 0: all
 };
 
 class host_world : public service_world {
