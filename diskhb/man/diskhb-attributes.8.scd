@@ -63,6 +63,9 @@ not run as root. systemd starts it again.
 _/run/diskhb-attributes/memory_, _/run/diskhb-attributes/episodes_
 	The last outage and the recent fencings, which outlast a restart of the unit.
 
+_/run/diskhb-attributes/needs-quorum_
+	Exists unless *no-quorum-policy* is *ignore*. Only then does diskhbd count on a lack of quorum.
+
 _/run/diskhb-attributes/RESOURCE.result_
 	The reason why that resource is degraded, for its monitor.
 

@@ -48,6 +48,8 @@ void manager_watch::start() {
             state->proxmox = state_of_proxmox().value_or(state->proxmox);
             state->has_manager = state->has_manager || state->proxmox != proxmox_state::none ||
                                  is_pacemaker_listening();
+            std::error_code unread;
+            state->needs_quorum = std::filesystem::exists(rules::needs_quorum_mark, unread);
             if (state->has_manager && !has_mark) {
                 has_mark =
                     cli::write_record(manager_mark, "A cluster manager has run here.").empty();

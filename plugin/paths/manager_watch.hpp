@@ -21,6 +21,10 @@ class manager_watch {
     // Whether Pacemaker or Proxmox VE runs here, or has ever run: at a boot, Corosync comes first.
     bool has_manager() const noexcept { return state_->has_manager; }
     proxmox_state proxmox() const noexcept { return state_->proxmox; }
+    // Pacemaker may, unless diskhb-attributes has read its no-quorum-policy.
+    bool may_ignore_quorum() const noexcept {
+        return has_manager() && proxmox() == proxmox_state::none && !state_->needs_quorum;
+    }
     // For each step of the choice.
     void publish(const rules::network_outlook& outlook);
     // Returns the reply to a request with the verb `services`.
@@ -34,6 +38,7 @@ class manager_watch {
     struct files {
         std::atomic<proxmox_state> proxmox = proxmox_state::none;
         std::atomic<bool> has_manager = false;
+        std::atomic<bool> needs_quorum = false;
     };
 
     std::shared_ptr<files> state_ = std::make_shared<files>();

@@ -120,7 +120,9 @@ void path_service::read_probes() {
 void path_service::step() {
     const nanoseconds now(system_clock().now_ns());
     read_rings();
-    core_.look(corosync_.latest(), manager_.has_manager(), now);
+    link_monitor::answer corosync = corosync_.latest();
+    corosync.votes.may_be_ignored = manager_.may_ignore_quorum();
+    core_.look(std::move(corosync), manager_.has_manager(), now);
     divert();
     const bool is_drill = cli::drilled_node().has_value();
     auto findings = probe(is_drill);

@@ -41,6 +41,12 @@ std::pair<std::string, std::string> fencing_property(const xml_node& cib, const 
     return {};
 }
 
+bool ignores_quorum(const xml_node& cib) {
+    return cib.has(
+        "/cib/configuration/crm_config//nvpair[@name='no-quorum-policy']"
+        "[translate(@value,'IGNORE','ignore')='ignore']");
+}
+
 control::cib_status cib_status_in(const xml_node& cib) {
     control::cib_status found;
     found.connected = true;

@@ -33,4 +33,7 @@ std::set<std::uint32_t> members_in(const xml_node& cib);
 bool is_in_standby(const xml_node& cib, std::uint32_t node_id);
 std::string our_standby_xpath(std::uint32_t node_id);
 
+// Whether any set of properties has no-quorum-policy=ignore, whatever its rule.
+bool ignores_quorum(const xml_node& cib);
+
 }  // namespace diskhb::model

@@ -10,6 +10,8 @@
 #include "plugin/config/cluster_config.hpp"
 #include "plugin/daemon/log_level.hpp"
 #include "plugin/daemon/process.hpp"
+#include "plugin/host/file.hpp"
+#include "plugin/pacemaker/cib/pacemaker_nodes.hpp"
 #include "plugin/pacemaker/unit/action_reporter.hpp"
 #include "plugin/pacemaker/unit/address_sweeper.hpp"
 #include "plugin/pacemaker/unit/attribute_writer.hpp"
@@ -84,6 +86,7 @@ class attributes_unit {
             return;
         }
         follow_configuration();
+        follow_quorum_policy();
         if (diskhbd_) {
             diskhbd_->ask();
             outlook_ = diskhbd_->outlook();
@@ -115,6 +118,19 @@ class attributes_unit {
                                       : "the cluster has no ocf:diskhb:ring");
     }
 
+    void follow_quorum_policy() {
+        const auto& latest = view_.latest();
+        if (std::exchange(policy_of_query_, latest.number) == latest.number) {
+            return;
+        }
+        std::error_code error;
+        if (model::ignores_quorum(latest.cib)) {
+            std::filesystem::remove(rules::needs_quorum_mark, error);
+        } else if (!std::filesystem::exists(rules::needs_quorum_mark, error)) {
+            cli::write_record(rules::needs_quorum_mark, "no-quorum-policy is not ignore.");
+        }
+    }
+
     bool is_calm() const {
         return outlook_.nodes_on_ring == 0 && !outlook_.is_cut_off && !cleaner_.is_working();
     }
@@ -137,6 +153,7 @@ class attributes_unit {
     std::optional<std::string> socket_;
     std::optional<diskhbd_link> diskhbd_;  // while the cluster has the resource
     rules::network_outlook outlook_;
+    unsigned long policy_of_query_ = 0;
 };
 
 }  // namespace

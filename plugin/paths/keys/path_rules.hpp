@@ -79,6 +79,7 @@ struct vote_count {
     unsigned of_device = 0;
     bool has_device_vote = false;
     bool is_quorate = false;
+    bool may_be_ignored = false;  // the manager may fail over without quorum
 };
 
 }  // namespace diskhb::ringd

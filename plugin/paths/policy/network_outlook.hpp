@@ -11,4 +11,7 @@ struct network_outlook {
     bool operator==(const network_outlook&) const = default;
 };
 
+// diskhb-attributes keeps this file while Pacemaker starts no service without quorum.
+inline constexpr const char* needs_quorum_mark = "/run/diskhb-attributes/needs-quorum";
+
 }  // namespace diskhb::rules

@@ -74,7 +74,7 @@ partition_map map_of(const path_rules& settings, const view_map& views, const vo
     } else if (const auto losing = node_losing_addresses(views, proxmox)) {
         found.verdict = split_verdict::unserved;
         found.node_id = *losing;
-    } else if (std::ranges::none_of(all, &partition::could_be_quorate) &&
+    } else if (!votes.may_be_ignored && std::ranges::none_of(all, &partition::could_be_quorate) &&
                std::ranges::count(views, nullptr, &view_map::value_type::second) == 0) {
         found.verdict = split_verdict::none_has_quorum;
     } else if (const auto odd = odd_node(views, proxmox); !odd) {

@@ -54,7 +54,7 @@ BOOST_DESCRIBE_ENUM(tie_rank, no_tie, unranked, better, worse)
 BOOST_DESCRIBE_ENUM(closing_reason, none, unserved, no_evidence, uncarried_subnet, by_other)
 
 DISKHB_RECORDED_STRUCT(path_rules, node_id, token, votes, consensus, services, arbiter, tie_winner)
-DISKHB_RECORDED_STRUCT(vote_count, needed, of_device, has_device_vote, is_quorate)
+DISKHB_RECORDED_STRUCT(vote_count, needed, of_device, has_device_vote, is_quorate, may_be_ignored)
 DISKHB_RECORDED_STRUCT(path_entry, node_id, has_network, ring, stands_back, faulty, loss_percent,
                        is_reached)
 DISKHB_RECORDED_STRUCT(path_view, has_device_vote, entries, acknowledges, port, takes_over,

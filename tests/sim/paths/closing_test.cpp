@@ -355,6 +355,23 @@ TEST(evidence, is_that_no_partition_has_quorum) {
     EXPECT_TRUE(world.is_carried());
 }
 
+TEST(evidence, is_no_lack_of_quorum_that_the_manager_may_ignore) {
+    closing_world world(3, {shared});
+    world.votes.may_be_ignored = true;
+    world.lans[0].nics = {{1, cable}, {2, firewall}};
+    EXPECT_TRUE(world.closes_in_time());
+}
+
+TEST(evidence, is_no_silence_in_which_a_client_asks_by_arp) {
+    for (const bool has_idle_client : {false, true}) {
+        closing_world world(2, {shared});
+        world.lans[0].has_idle_client = has_idle_client;
+        world.set_switch(silent);
+        world.run(4s);
+        EXPECT_EQ(world.is_whole(), !has_idle_client);
+    }
+}
+
 TEST(evidence, is_missing_beside_a_member_without_a_ring) {
     closing_world world(3, {shared});
     world.knet_delay = 2s;

@@ -15,6 +15,18 @@ TEST(pacemaker_nodes, name_the_members) {
     EXPECT_EQ(members_in(cib), (std::set<std::uint32_t>{1, 7}));
 }
 
+TEST(pacemaker_nodes, ignore_quorum_if_any_set_says_so) {
+    const auto with = [](const std::string& policy) {
+        return xml_node(
+            R"(<cib><configuration><crm_config><set><nvpair name="no-quorum-policy" value="stop"/></set>
+            <set><nvpair name="no-quorum-policy" value=")" +
+            policy + R"("/></set></crm_config></configuration></cib>)");
+    };
+    EXPECT_TRUE(ignores_quorum(with("ignore")));
+    EXPECT_TRUE(ignores_quorum(with("Ignore")));
+    EXPECT_FALSE(ignores_quorum(with("freeze")));
+}
+
 TEST(pacemaker_nodes, have_the_fencing_properties_by_the_names_of_their_version) {
     const xml_node cib(R"(<cib><crm_config><set><nvpair name="stonith-enabled" value="on"/></set>
         <set id="cib-bootstrap-options"><nvpair name="stonith-enabled" value="off"/>
