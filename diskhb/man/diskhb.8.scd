@@ -271,8 +271,8 @@ Without an argument, the command shows the state of this node: _off_, _on_, or _
 Saves the state, settings and logs of all nodes in one archive. After a fault, run it before you restart anything. It
 needs ssh without a password. If a part is missing, the command writes the archive anyway, and exits with 1.
 
-The archive omits keys, the contents of packets, the CIB, comments in the settings, the arguments of heuristics and copy
-commands, and values whose names contain "passw" or "secret". Logs may hold other secrets, so read it before you share
+The archive omits keys, the contents of packets, the parameters and attributes in the CIB, comments in the settings,
+the arguments of heuristics and copy commands, and values whose names contain "passw" or "secret". Logs may hold other secrets, so read it before you share
 it.
 
 *-o*, *--output* _FILE_

@@ -115,8 +115,12 @@ std::string write_archive(const std::string& wanted,
         throw setup_error(exit_failed, fmt::format("{}: not written: gzip: {}; use --print", path,
                                                    packed.problem));
     }
+    // An existing file would keep its mode.
+    if (std::error_code error; !wanted.empty() && std::filesystem::is_regular_file(path, error)) {
+        std::filesystem::permissions(path, std::filesystem::perms{0600}, error);
+    }
     // Another user can predict the default name, and plant a link in a directory such as /tmp.
-    (wanted.empty() ? replace_entry : replace_file)(path, packed.output, 0640);
+    (wanted.empty() ? replace_entry : replace_file)(path, packed.output, 0600);
     return path;
 }
 

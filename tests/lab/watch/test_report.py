@@ -84,7 +84,7 @@ def healthy(lab, report):
         wait_until(lambda: "==== diskhb.toml" in node.run(["journalctl", "-t", "diskhb-report"]).stdout, 10, "the journal")
         report.check("====" not in node.run(["journalctl", "-p", "info"]).stdout, "the copy floods the journal")
         holds(report, files, "summary.txt", f"{node.name} says: " + files[f"{node.name}/status.txt"].splitlines()[0])
-    report.check(os.stat(lab.nodes[0].holder.path("/run/report.tar.gz")).st_mode & 0o777 == 0o640, "all may read the archive")
+    report.check(os.stat(lab.nodes[0].holder.path("/run/report.tar.gz")).st_mode & 0o777 == 0o600, "others may read the archive")
 
 
 def without_names(lab, report):
