@@ -273,8 +273,7 @@ class story_writer {
         const auto nodes = list_text(lost.nodes, names_);
 
         if (lost.is_death() && is_effect(lost, topics_)) {
-            return nodes +
-                   " fell silent because of its fencing, and then dropped out of the cluster";
+            return nodes + " fell silent because of its fencing";
         }
         const auto told = fault_text(lost, names_, tense::past);
         if (lost.reason == reason::fell_silent) {

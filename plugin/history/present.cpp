@@ -22,6 +22,17 @@ bool is_network_fault(const topic& each) {
            each.kind == kind::network_faulty;
 }
 
+// A closed ring joins faults into one outage, but only the latest can be why a node is away now.
+std::vector<topic> since_last_fault(std::vector<topic> topics) {
+    constexpr std::int64_t apart_ms = 15'000;
+    std::int64_t latest_ms = 0;
+    for (const auto& each : topics) {
+        latest_ms = std::max(latest_ms, each.kind == kind::nic_failed ? each.last_began_ms : 0);
+    }
+    std::erase_if(topics, [&](const topic& each) { return each.until_ms + apart_ms < latest_ms; });
+    return topics;
+}
+
 class present_writer {
   public:
     present_writer(const watch::node_names& names, std::int64_t now_ms)
@@ -45,7 +56,7 @@ class present_writer {
         // After its reset, a node needs some seconds to find its fault again.
         const bool is_back_alone =
             !told.is_end_known && !unheard.empty() && now_ms_ <= told.until_ms + unmissed_ms;
-        for (const auto& each : first_faults(topics_of(told.facts))) {
+        for (const auto& each : first_faults(since_last_fault(topics_of(told.facts)))) {
             // A node may be switched off before its fencing is known.
             const bool is_out_of_sight =
                 (told.is_in_force || (is_back_alone && has(each.tellers, each.node))) &&

@@ -190,8 +190,10 @@ void node_signs::add_silence(const scene& seen, const peer_sight& peer, const hi
 void node_signs::add_pause(const scene& seen, const peer_sight& peer, history& past,
                            sign_filter& signs) {
     const auto silent_for = silence_of(seen, peer);
-    if (!seen.is_member(peer.node_id) || seen.input.volume.is_lost ||
-        (peer.up != 0 && !peer.is_beating())) {
+    // Without a quorum provider, Corosync names no members.
+    const bool is_out =
+        seen.input.members.empty() ? !seen.input.paths.has_corosync : !seen.is_member(peer.node_id);
+    if (is_out || seen.input.volume.is_lost || (peer.up != 0 && !peer.is_beating())) {
         past.paused_at.reset();
     } else if (silent_for >= stall_most && peer.up == 0 && !past.paused_at &&
                past.up_at <=

@@ -4,6 +4,11 @@
 #include <algorithm>
 
 namespace diskhb::ringd {
+namespace {
+
+constexpr episode_time cause_shows{3000};
+
+}  // namespace
 
 void sign_filter::add(sign seen) {
     auto known = std::ranges::find_if(
@@ -19,8 +24,11 @@ void sign_filter::add(sign seen) {
     known->others.merge(seen.others);
     known->ends_at = seen.ends_at;
     known->limit = seen.limit;
-    // The first reason that this node knows itself is the one that has caused it.
-    if (known->reason == episode_reason::unknown || known->reason == episode_reason::by_other) {
+    // The first reason that this node knows itself has caused it, unless that comes much later.
+    const bool is_late =
+        known->kind == episode_kind::ring_closed && now_ - known->since > cause_shows;
+    if (!is_late &&
+        (known->reason == episode_reason::unknown || known->reason == episode_reason::by_other)) {
         known->reason = seen.reason == episode_reason::unknown ? known->reason : seen.reason;
     }
     if (known->network.empty()) {

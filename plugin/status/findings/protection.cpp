@@ -486,10 +486,12 @@ class cluster_judge {
     // needs some pings to find it, and diskhbd knows whether that takes too long.
     bool may_stand_still(std::uint32_t node_id, std::uint32_t missed_by) const {
         const auto paths = node_paths(picture_.daemon);
-        const auto path = std::ranges::find(paths, node_id, &control::node_path_status::node);
-        return is_silent(node_id) ||
-               (missed_by == picture_.local_node_id && path != paths.end() && path->lost &&
-                !path->lost->network && faults_.reach(missed_by, node_id, by_ring) == answer::no);
+        const bool is_here = node_id == picture_.local_node_id;
+        const auto path = std::ranges::find(paths, is_here ? missed_by : node_id,
+                                            &control::node_path_status::node);
+        return is_silent(node_id) || ((is_here || missed_by == picture_.local_node_id) &&
+                                      path != paths.end() && path->lost && !path->lost->network &&
+                                      faults_.reach(missed_by, node_id, by_ring) == answer::no);
     }
 
     void judge_network(member& row) {

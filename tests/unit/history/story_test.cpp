@@ -233,6 +233,15 @@ TEST_F(story_test, says_the_same_on_both_sides_of_a_closed_ring) {
     EXPECT_EQ(line(7.5, {2}), closed + "; n1 is being fenced");
 }
 
+TEST_F(story_test, names_the_latest_fault_for_a_node_that_is_away) {
+    unplug(2, 0, 8).end = episode_end::unknown;
+    unplug(2, 36, 44).end = episode_end::unknown;
+    records_[2].episodes.front().node = 2;
+    tell(2, kind::ring_closed, reason::by_other, 1, 2, lasts, {2});
+    play_death(2, 1, 36);
+    EXPECT_THAT(line(50, {2}), StartsWith("n1 had no carrier on eth0; "));
+}
+
 TEST_F(story_test, names_the_fault_only_while_it_lasts_or_the_fenced_node_is_away) {
     play_cable();
     EXPECT_THAT(line(12, {2}), AllOf(StartsWith("n1 had no carrier on eth0; the ring to n1 was"),
