@@ -22,6 +22,8 @@ const char* why(foreseen_fault fault, foreseen_outcome outcome) {
                        : "if the nodes hear each other on the other networks";
         case foreseen_outcome::none_has_quorum:
             return "no part would have quorum without the ring";
+        case foreseen_outcome::unranked:
+            return "the quorum disk cannot tell which half the clients reach";
         case foreseen_outcome::relayed:
             return "if the relay proves itself";
         case foreseen_outcome::keeps_link:

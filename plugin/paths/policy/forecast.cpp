@@ -75,7 +75,8 @@ foreseen_outcome foresee(const foreseen_case& what, const path_rules& settings,
         then[node_id] =
             &(changed[node_id] = view_in(what, *view, node_id, settings.node_id, is_relayed));
     }
-    switch (map_of(settings, then, votes, {}, proxmox).verdict) {
+    const partition_map found = map_of(settings, then, votes, {}, proxmox);
+    switch (found.verdict) {
         case split_verdict::nodes_are_alike:
             return is_relayed ? relayed : nodes_are_alike;
         case split_verdict::none_has_quorum:
@@ -87,7 +88,11 @@ foreseen_outcome foresee(const foreseen_case& what, const path_rules& settings,
         case split_verdict::uncarried_subnet:
             break;
     }
-    return no_proof;
+    // A filter leaves both halves their carriers and their witnesses.
+    const bool is_toss = what.fault == foreseen_fault::filter &&
+                         settings.arbiter == quorum_arbiter::disk &&
+                         found.rank == tie_rank::unranked;
+    return is_toss ? unranked : no_proof;
 }
 
 }  // namespace diskhb::ringd

@@ -18,7 +18,8 @@ enum class foreseen_outcome {
     never_closes,
     nodes_are_alike,
     none_has_quorum,
-    relayed,  // if the relay proves itself
+    unranked,  // by a quorum disk
+    relayed,   // if the relay proves itself
     // As without diskhb.
     keeps_link,  // Corosync does not notice the fault
     unserved,
