@@ -35,24 +35,21 @@ bool can_repeat(const topic& earlier) {
                                                 : !earlier.has_ended(control::episode_end::unknown);
 }
 
-// Whether it was out of sight only while one of its nodes was fenced, and back with that node.
+// Whether it was out of sight only while one of its nodes was fenced, and back before that node had
+// rejoined.
 bool outlasts_fencing(const topic& earlier, const fact& next, std::span<const fact> facts) {
-    const auto is_in_gap = [&](std::int64_t time_ms) {
-        return time_ms > earlier.until_ms && time_ms < next.began_ms - together_ms;
+    const auto is_across_gap = [&](const fact& fencing) {
+        const auto spans_gap = [&](const fact& lost) {
+            return lost.kind == kind::node_lost && lost.node == fencing.node &&
+                   lost.began_ms <= earlier.until_ms + together_ms &&
+                   lost.until_ms >= next.began_ms;
+        };
+        return fencing.is_fenced() && has(earlier.involved(), fencing.node) &&
+               std::abs(fencing.until_ms - earlier.until_ms) <= together_ms &&
+               std::ranges::any_of(facts, spans_gap);
     };
     return earlier.has_ended(control::episode_end::unknown) &&
-           std::ranges::any_of(facts, [&](const fact& fencing) {
-               const auto shows_return = [&](const fact& each) {
-                   return each.kind == kind::node_lost
-                              ? each.has_ended(control::episode_end::over) &&
-                                    is_in_gap(each.until_ms)
-                              : each.kind != kind::fencing && has(each.tellers, fencing.node) &&
-                                    is_in_gap(each.began_ms);
-               };
-               return fencing.is_fenced() && has(earlier.involved(), fencing.node) &&
-                      std::abs(fencing.until_ms - earlier.until_ms) <= together_ms &&
-                      std::ranges::none_of(facts, shows_return);
-           });
+           std::ranges::any_of(facts, is_across_gap);
 }
 
 std::vector<topic> fold_times(std::span<const fact> facts) {
