@@ -213,7 +213,11 @@ TEST_P(episodes, keep_the_fault_of_a_node_that_boots_after_its_fencing) {
         world.switch_on(1, has_corosync);
         world.pass(20s);
         for (unsigned node = 1; node <= GetParam(); ++node) {
-            EXPECT_THAT(world.told(node), Contains("nic_failed no_carrier n1 eth0")) << node;
+            // Without Corosync, n1 has no view that could tell the others why.
+            EXPECT_THAT(world.told(node),
+                        Contains(has_corosync || node == 1 ? "nic_failed no_carrier n1 eth0"
+                                                           : "network_split n1 eth0"))
+                << node;
             EXPECT_EQ(first_of(world, node, episode_kind::nic_failed).times, 1U);
         }
     }
