@@ -11,12 +11,11 @@ LATER_MOST_S = 0.5
 
 
 def failover(options, raw):
-    """Each turn plays both clusters side by side, so that they share the noise."""
-    with Players(jobs=2, takes_controls=False, takes_ours=False) as players:
-        for _ in range(3 if options.quick else 5):
-            runs = {"diskhb": players.ours(CABLE), "control": players.control_again(CABLE)}
-            for arm, run in runs.items():
-                raw.setdefault(arm, []).append(run.result().fault.longest_s())
+    """The clusters of both kinds run side by side, so that they share the noise. They mostly wait."""
+    with Players(jobs=4, takes_controls=False, takes_ours=False) as players:
+        turns = [{"diskhb": players.ours(CABLE), "control": players.control_again(CABLE)} for _ in range(3 if options.quick else 5)]
+        for arm in turns[0]:
+            raw[arm] = [each[arm].result().fault.longest_s() for each in turns]
     ours_s, control_s = (statistics.median(raw[arm]) for arm in ("diskhb", "control"))
     yield report.row("the active node's cable is pulled: no service", "file", f"{ours_s:.1f} s", f"{control_s:.1f} s",
                      [one / other for one, other in zip(raw["diskhb"], raw["control"])], f"<= {LATER_MOST_S} s more", ours_s - control_s <= LATER_MOST_S,
