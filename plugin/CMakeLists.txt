@@ -4,69 +4,89 @@
 # (doc/design/architecture.md).
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
-# tests/style links each of these with nothing but what it names here.
+# The library of a folder. It can use only those that are added before it, and tests/style links it
+# with nothing but what it names here.
 function(add_folder target)
+    get_property(below GLOBAL PROPERTY diskhb_folders)
+    foreach(used ${ARGN})
+        string(FIND ${used} diskhb at)
+        if(at EQUAL 0 AND NOT used IN_LIST below)
+            message(FATAL_ERROR "${target} must not use ${used}, which is no folder below it")
+        endif()
+    endforeach()
     add_library(${target} STATIC)
     target_include_directories(${target} PUBLIC ${PROJECT_SOURCE_DIR})
     target_link_libraries(${target} PUBLIC diskhb_internal ${ARGN})
     set_property(GLOBAL APPEND PROPERTY diskhb_folders ${target})
 endfunction()
+# A further unity unit, FOLDER_NAME, in the library of each folder. It has compiler options of its own,
+# and a program links it only if it calls it. So the daemons link no unit `parts`.
+function(add_units name)
+    foreach(folder ${ARGN})
+        add_library(${folder}_${name} OBJECT)
+        get_target_property(used ${folder} LINK_LIBRARIES)
+        target_include_directories(${folder}_${name} PRIVATE ${PROJECT_SOURCE_DIR})
+        target_link_libraries(${folder}_${name} PRIVATE ${used})
+        target_sources(${folder} PRIVATE $<TARGET_OBJECTS:${folder}_${name}>)
+    endforeach()
+endfunction()
 
-# The largest targets come first, so that no processor idles at the end of the build.
+# The verbs of all folders are one unit, since CLI11 takes long to compile. It comes first, so that no
+# processor idles at the end of the build.
 add_executable(diskhb_command)
 set_target_properties(diskhb_command PROPERTIES OUTPUT_NAME diskhb)
-target_link_libraries(diskhb_command PRIVATE diskhb_cli CLI11::CLI11)
+target_link_libraries(diskhb_command PRIVATE diskhb_setup CLI11::CLI11)
 install(TARGETS diskhb_command DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
 
-# The command.
-add_folder(diskhb_status diskhb_firewall diskhb_history diskhb_pacemaker diskhb_volume_tools)
-add_folder(diskhb_setup diskhb_status)
-add_folder(diskhb_cli diskhb_drill diskhb_setup)
-add_folder(diskhb_drill diskhb_status)
-add_folder(diskhb_history diskhb_daemon diskhb_host diskhb_text)
-add_folder(diskhb_pacemaker diskhb_daemon diskhb_host diskhb_quorum_keys PRIVATE PkgConfig::xml)
-add_folder(diskhb_volume_tools diskhb_text diskhb_volume PRIVATE PkgConfig::blkid)
+add_folder(diskhb_net PkgConfig::mnl PRIVATE PkgConfig::mount)
 add_folder(diskhb_text nlohmann_json::nlohmann_json)
-target_link_libraries(diskhb_status PRIVATE PkgConfig::isal)
-target_compile_definitions(diskhb_status PRIVATE DISKHB_LIBEXEC_DIR="${DISKHB_LIBEXEC_DIR}")
-
-# The daemons.
-add_folder(diskhb_traffic diskhb_paths diskhb_traffic_policy diskhb_volume)
-add_folder(diskhb_paths diskhb_firewall diskhb_paths_policy diskhb_ring)
-add_folder(diskhb_quorum diskhb_daemon diskhb_quorum_keys diskhb_quorum_lease diskhb_volume)
-add_folder(diskhbd_parts diskhb_sites diskhb_traffic)
-add_folder(diskhb_sensor diskhb_config)
-add_folder(diskhb_sites diskhb_daemon diskhb_host)
-add_folder(diskhb_ring diskhb_daemon diskhb_host)
-add_folder(diskhb_traffic_policy diskhb_paths_policy)
-add_folder(diskhb_paths_policy diskhb_sensor)
-add_folder(diskhb_quorum_keys diskhb_config diskhb_quorum_terms)
-add_folder(diskhb_quorum_lease diskhb_quorum_terms)
-add_folder(diskhb_quorum_terms)
-
-# What they share.
-add_folder(diskhb_volume diskhb_host)
-add_folder(diskhb_firewall diskhb_host)
-add_folder(diskhb_host diskhb_config)
-add_folder(diskhb_daemon diskhb_config PRIVATE CLI11::CLI11 PkgConfig::systemd)
-add_folder(diskhb_config diskhb_corosync diskhb_notes)
+add_folder(diskhb_notes diskhb_net)
 add_folder(diskhb_corosync diskhb_net Threads::Threads spdlog::spdlog tomlplusplus::tomlplusplus
     nlohmann_json::nlohmann_json PkgConfig::votequorum PkgConfig::quorum PkgConfig::cmap PkgConfig::cfg
     PkgConfig::cpg PkgConfig::corosync_common PkgConfig::qb ${CMAKE_DL_LIBS})
-add_folder(diskhb_notes diskhb_net)
-add_folder(diskhb_net PkgConfig::mnl PRIVATE PkgConfig::mount)
+add_folder(diskhb_config diskhb_corosync diskhb_notes)
+add_folder(diskhb_daemon diskhb_config PRIVATE CLI11::CLI11 PkgConfig::systemd)
+add_folder(diskhb_host diskhb_config)
+add_folder(diskhb_command_base diskhb_daemon diskhb_host diskhb_text)
+add_folder(diskhb_firewall diskhb_command_base)
+add_folder(diskhb_history diskhb_daemon diskhb_host diskhb_text)
+add_folder(diskhb_volume diskhb_command_base PRIVATE PkgConfig::blkid)
+add_folder(diskhb_health diskhb_history)
+add_folder(diskhb_plan diskhb_firewall diskhb_health diskhb_volume)
+add_folder(diskhb_ring diskhb_plan)
+add_folder(diskhb_sensor diskhb_config)
+add_folder(diskhb_paths diskhb_ring diskhb_sensor)
+add_folder(diskhb_traffic diskhb_paths)
+add_folder(diskhb_sites diskhb_health diskhb_volume)
+add_folder(diskhb_quorum diskhb_ring)
+add_folder(diskhb_drill diskhb_health diskhb_volume)
+add_folder(diskhb_pacemaker diskhb_ring PRIVATE PkgConfig::xml)
+add_folder(diskhb_status diskhb_drill diskhb_pacemaker diskhb_quorum diskhb_traffic PRIVATE PkgConfig::isal)
+add_folder(diskhb_setup diskhb_sites diskhb_status)
+add_folder(diskhbd_parts diskhb_sites diskhb_traffic)
+# The daemon of the quorum disk stands apart from its folder's library, so that the command builds
+# without it.
+add_folder(diskhb_quorumd diskhb_quorum)
 
-foreach(folder cli config control corosync daemon diskhbd drill firewall history host net notes pacemaker
-        paths quorum ring sensor setup sites status text traffic volume)
+add_units(parts diskhb_firewall diskhb_pacemaker diskhb_quorum diskhb_ring diskhb_sites diskhb_traffic
+    diskhb_volume)
+add_units(policy diskhb_paths diskhb_traffic)
+add_units(terms diskhb_quorum)
+add_units(lease diskhb_quorumd)
+target_compile_definitions(diskhb_pacemaker_parts PRIVATE DISKHB_LIBEXEC_DIR="${DISKHB_LIBEXEC_DIR}")
+
+foreach(folder cli command config control corosync daemon diskhbd drill firewall health history host net notes
+        pacemaker paths plan quorum ring sensor setup sites status text traffic volume)
     add_subdirectory(${folder})
 endforeach()
 
-set(pure diskhb_net diskhb_notes diskhb_paths_policy diskhb_quorum_lease diskhb_quorum_terms)
-set(daemons diskhb_paths diskhb_quorum diskhb_ring diskhb_sensor diskhb_traffic diskhb_traffic_policy)
+set(pure diskhb_net diskhb_notes diskhb_paths_policy diskhb_quorum_terms diskhb_quorumd_lease)
+set(daemons diskhb_paths diskhb_quorumd diskhb_ring diskhb_sensor diskhb_traffic diskhb_traffic_policy)
 set(shared_and_mains diskhb_config diskhb_corosync diskhb_daemon diskhb_firewall diskhb_host
-    diskhb_quorum_keys diskhb_sites diskhb_volume diskhbd_parts diskhbd diskhb-quorumd diskhb-copyd)
-set(command diskhb_cli diskhb_command diskhb_drill diskhb_history diskhb_pacemaker diskhb_setup
-    diskhb_status diskhb_text diskhb_volume_tools)
+    diskhb_quorum diskhb_sites diskhb_volume diskhbd_parts diskhbd diskhb-quorumd diskhb-copyd)
+set(command diskhb_command diskhb_command_base diskhb_drill diskhb_health diskhb_history diskhb_pacemaker
+    diskhb_plan diskhb_setup diskhb_status diskhb_text diskhb_firewall_parts diskhb_pacemaker_parts
+    diskhb_quorum_parts diskhb_ring_parts diskhb_sites_parts diskhb_traffic_parts diskhb_volume_parts)
 optimize_less(-O1 ${daemons})
 optimize_less(-Og ${shared_and_mains} ${command})
 use_headers(diskhb_library_headers ${pure})

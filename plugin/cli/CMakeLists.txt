@@ -1,3 +1,2 @@
 # SPDX-License-Identifier: BSD-3-Clause
-target_sources(diskhb_cli PRIVATE page_file.cpp)
 target_sources(diskhb_command PRIVATE main.cpp verbs.cpp)

@@ -2,6 +2,9 @@
 // The verbs of the diskhb command, in the order of --help.
 #include "plugin/cli/verbs.hpp"
 
+#include "plugin/status/commands/check_verb.hpp"
+#include "plugin/status/commands/history_verb.hpp"
+
 namespace diskhb::cli {
 
 std::vector<verb> add_verbs(CLI::App& app) {

@@ -1,29 +1,19 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The verbs of the diskhb command. To add a verb, write NAME_verb.cpp, declare its function
-// add_NAME() below, and call it in plugin/cli/verbs.cpp.
+// add_NAME() in NAME_verb.hpp, and call it in verbs.cpp. Those below have no header.
 #pragma once
 
-#include <CLI/CLI.hpp>
-#include <functional>
-#include <string>
 #include <vector>
 
-#include "diskhb/volume_key.hpp"
+#include "plugin/command/verb.hpp"
 
 namespace diskhb::cli {
-
-struct verb {
-    CLI::App* command = nullptr;  // the subcommand that was added to the app
-    std::function<int()> run;     // returns the exit code; throws setup_error on errors
-};
 
 verb add_format(CLI::App& app);
 verb add_info(CLI::App& app);
 verb add_dump(CLI::App& app);
 verb add_slot(CLI::App& app);
-verb add_check(CLI::App& app);
 verb add_status(CLI::App& app);
-verb add_history(CLI::App& app);
 verb add_ping(CLI::App& app);
 verb add_measure(CLI::App& app);
 verb add_verdict(CLI::App& app);
@@ -40,21 +30,5 @@ verb add_quorum(CLI::App& app);
 
 // Adds all verbs.
 std::vector<verb> add_verbs(CLI::App& app);
-
-// Replaces CLI::PositiveNumber, whose message has 309 digits.
-inline std::string above_zero(const std::string& text) {
-    return std::strtod(text.c_str(), nullptr) > 0 ? "" : "must be more than 0, not " + text;
-}
-
-// Adds the option --key to a verb that reads a volume. `file` must outlive the command.
-inline void add_key_option(CLI::App& command, std::string& file) {
-    file = key_file_default;
-    command.add_option("--key", file, "the key file, for a sealed volume")->capture_default_str();
-}
-
-// Adds the option --socket to a verb that queries diskhbd. `socket` must outlive the command.
-inline void add_socket_option(CLI::App& command, std::string& socket) {
-    command.add_option("--socket", socket, "the control socket of diskhbd")->capture_default_str();
-}
 
 }  // namespace diskhb::cli

@@ -11,9 +11,9 @@
 
 #include "plugin/config/host_list.hpp"
 #include "plugin/config/log_config.hpp"
+#include "plugin/config/relay_keys.hpp"
+#include "plugin/config/tuning_config.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
-#include "plugin/ring/keys/tuning_config.hpp"
-#include "plugin/traffic/relay/keys/relay_keys.hpp"
 
 namespace diskhb::ringd {
 

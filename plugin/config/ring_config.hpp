@@ -14,12 +14,12 @@
 
 #include "diskhb/node.hpp"
 #include "plugin/config/cluster_config.hpp"
+#include "plugin/config/path_config.hpp"
+#include "plugin/config/peer_config.hpp"
+#include "plugin/config/route_config.hpp"
 #include "plugin/config/settings.hpp"
+#include "plugin/config/volume_roles.hpp"
 #include "plugin/net/packet.hpp"
-#include "plugin/paths/keys/path_config.hpp"
-#include "plugin/sites/keys/volume_roles.hpp"
-#include "plugin/traffic/keys/peer_config.hpp"
-#include "plugin/traffic/keys/route_config.hpp"
 
 namespace diskhb::ringd {
 

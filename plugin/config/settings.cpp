@@ -9,7 +9,7 @@
 
 #include "base/printable.hpp"
 #include "plugin/config/ring_config.hpp"
-#include "plugin/ring/keys/tuning_config.hpp"
+#include "plugin/config/tuning_config.hpp"
 
 namespace diskhb::config {
 namespace {

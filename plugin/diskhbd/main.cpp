@@ -7,6 +7,7 @@
 
 #include "device/key_file.hpp"
 #include "plugin/config/ring_config.hpp"
+#include "plugin/config/tuning_config.hpp"
 #include "plugin/daemon/log_level.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/daemon/program.hpp"
@@ -16,8 +17,7 @@
 #include "plugin/firewall/peer_obstacles.hpp"
 #include "plugin/host/address_conflict.hpp"
 #include "plugin/host/corosync_answer.hpp"
-#include "plugin/ring/keys/tuning_config.hpp"
-#include "plugin/volume/tools/key_maker.hpp"
+#include "plugin/volume/raw_key.hpp"
 #include "plugin/volume/volume_check.hpp"
 
 namespace {

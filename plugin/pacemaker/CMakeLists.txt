@@ -3,9 +3,9 @@ target_sources(diskhb_pacemaker PRIVATE cib/leftovers.cpp cib/pacemaker_agents.c
     cib/pacemaker_nodes.cpp cib/pacemaker_resources.cpp cib/xml.cpp
     policy/action_episodes.cpp policy/agent_values.cpp policy/attribute_policy.cpp policy/outage_cleanup.cpp
     policy/stop_episodes.cpp)
-target_sources(diskhb_setup PRIVATE setup/agent_removal.cpp setup/service_plan.cpp)
-target_sources(diskhb_status PRIVATE facts/pacemaker_answer.cpp facts/pacemaker_health.cpp
-    facts/service_survey.cpp findings/cib.cpp findings/service_check.cpp findings/stonith_check.cpp)
+target_sources(diskhb_pacemaker_parts PRIVATE facts/pacemaker_answer.cpp facts/pacemaker_health.cpp
+    facts/service_survey.cpp findings/cib.cpp findings/service_check.cpp findings/stonith_check.cpp
+    findings/warnings.cpp setup/agent_removal.cpp setup/service_plan.cpp setup/wanted_services.cpp)
 if(DISKHB_WITH_PACEMAKER)
     add_subdirectory(unit)
 endif()

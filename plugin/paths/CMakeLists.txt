@@ -9,4 +9,3 @@ target_sources(diskhb_paths PRIVATE flow_watch.cpp forecast_report.cpp link_mute
 target_sources(diskhb_paths_policy PRIVATE policy/arrival.cpp policy/blame_policy.cpp
     policy/cluster_map.cpp policy/copy_policy.cpp policy/forecast.cpp policy/gate.cpp
     policy/likeness.cpp policy/partition_map.cpp policy/path_policy.cpp policy/side_ranking.cpp)
-target_sources(diskhb_config PRIVATE keys/path_config.cpp)

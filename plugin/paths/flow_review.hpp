@@ -3,7 +3,7 @@
 // the address by what has become of them. A pure state machine; not thread-safe.
 #pragma once
 
-#include "plugin/paths/keys/path_config.hpp"
+#include "plugin/config/path_config.hpp"
 #include "plugin/paths/policy/copy_policy.hpp"
 #include "plugin/sensor/probe_rounds.hpp"
 

@@ -4,8 +4,8 @@
 // after the last step, so a diskhbd that hangs or dies blocks nothing. Not thread-safe.
 #pragma once
 
+#include "plugin/config/path_config.hpp"
 #include "plugin/firewall/table_keeper.hpp"
-#include "plugin/paths/keys/path_config.hpp"
 #include "plugin/paths/policy/path_policy.hpp"
 #include "plugin/sensor/snapshot.hpp"
 

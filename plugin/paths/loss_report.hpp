@@ -3,7 +3,7 @@
 // I/O; not thread-safe.
 #pragma once
 
-#include "plugin/paths/keys/path_config.hpp"
+#include "plugin/config/path_config.hpp"
 #include "plugin/paths/loss_proof.hpp"
 
 namespace diskhb::ringd {

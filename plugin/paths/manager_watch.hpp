@@ -9,7 +9,7 @@
 #include <mutex>
 #include <string>
 
-#include "plugin/paths/keys/path_rules.hpp"
+#include "plugin/config/path_rules.hpp"
 #include "plugin/paths/policy/network_outlook.hpp"
 
 namespace diskhb::ringd {

@@ -7,8 +7,8 @@
 #include <functional>
 
 #include "diskhb/statistics.hpp"
+#include "plugin/config/path_config.hpp"
 #include "plugin/host/network_record.hpp"
-#include "plugin/paths/keys/path_config.hpp"
 #include "plugin/paths/policy/network_outlook.hpp"
 #include "plugin/paths/policy/path_policy.hpp"
 #include "plugin/sensor/snapshot.hpp"

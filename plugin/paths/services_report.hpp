@@ -4,7 +4,7 @@
 #pragma once
 
 #include "control/ring_status.hpp"
-#include "plugin/paths/keys/path_config.hpp"
+#include "plugin/config/path_config.hpp"
 #include "plugin/paths/policy/path_policy.hpp"
 #include "plugin/sensor/host_sensor.hpp"
 

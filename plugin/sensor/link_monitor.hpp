@@ -11,9 +11,9 @@
 #include <set>
 #include <string>
 
+#include "plugin/config/path_rules.hpp"
 #include "plugin/corosync/cmap.hpp"
 #include "plugin/corosync/link_states.hpp"
-#include "plugin/paths/keys/path_rules.hpp"
 
 namespace diskhb::ringd {
 

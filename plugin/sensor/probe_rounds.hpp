@@ -6,9 +6,9 @@
 #include <functional>
 #include <map>
 
+#include "plugin/config/peer_config.hpp"
 #include "plugin/sensor/flow_judge.hpp"
 #include "plugin/sensor/probe_datagram.hpp"
-#include "plugin/traffic/keys/peer_config.hpp"
 
 namespace diskhb::ringd {
 

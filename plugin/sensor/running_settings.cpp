@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "plugin/traffic/keys/knet_delay.hpp"
+#include "plugin/config/knet_delay.hpp"
 
 namespace diskhb::ringd {
 

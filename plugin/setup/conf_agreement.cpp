@@ -3,8 +3,8 @@
 
 #include <fmt/format.h>
 
+#include "plugin/plan/conf_edit.hpp"
 #include "plugin/ring/setup/ring_place.hpp"
-#include "plugin/setup/conf_edit.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "plugin/quorum/keys/quorum_config.hpp"
 #include "plugin/ring/setup/former_rings.hpp"
 #include "plugin/setup/conf_agreement.hpp"
 

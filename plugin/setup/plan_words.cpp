@@ -7,16 +7,17 @@
 #include "diskhb/node_options.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/corosync/conf/iops_advice.hpp"
-#include "plugin/firewall/setup/firewall_plan.hpp"
+#include "plugin/pacemaker/findings/warnings.hpp"
 #include "plugin/pacemaker/setup/service_plan.hpp"
 #include "plugin/quorum/facts/quorum_survey.hpp"
 #include "plugin/quorum/setup/setup_quorum.hpp"
+#include "plugin/setup/firewall_plan.hpp"
 #include "plugin/setup/manager_plan.hpp"
 #include "plugin/setup/planned_conf.hpp"
-#include "plugin/status/findings/warnings.hpp"
+#include "plugin/setup/setup_placement.hpp"
+#include "plugin/status/findings/setup_check.hpp"
 #include "plugin/status/findings/watchdog_check.hpp"
 #include "plugin/traffic/relay/setup/relay_plan.hpp"
-#include "plugin/volume/setup/setup_placement.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -7,6 +7,7 @@
 #include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/ring/setup/ring_place.hpp"
 #include "plugin/setup/growth.hpp"
+#include "plugin/status/findings/setup_check.hpp"
 
 namespace diskhb::cli {
 namespace {

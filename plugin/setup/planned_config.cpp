@@ -6,12 +6,12 @@
 
 #include <cstring>
 
+#include "plugin/config/peer_config.hpp"
 #include "plugin/pacemaker/findings/service_check.hpp"
+#include "plugin/plan/config_edit.hpp"
 #include "plugin/quorum/setup/wanted_quorum.hpp"
-#include "plugin/setup/config_edit.hpp"
 #include "plugin/setup/wanted_layout.hpp"
 #include "plugin/text/text.hpp"
-#include "plugin/traffic/keys/peer_config.hpp"
 
 namespace diskhb::cli {
 namespace {

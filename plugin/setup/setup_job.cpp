@@ -17,12 +17,12 @@
 #include "plugin/setup/setup_steps.hpp"
 #include "plugin/setup/setup_survey.hpp"
 #include "plugin/setup/team.hpp"
+#include "plugin/setup/volume_survey.hpp"
 #include "plugin/setup/wanted_layout.hpp"
 #include "plugin/sites/setup/sites.hpp"
 #include "plugin/status/facts/cluster_survey.hpp"
 #include "plugin/text/interrupt.hpp"
 #include "plugin/text/waiting.hpp"
-#include "plugin/volume/setup/volume_survey.hpp"
 #include "plugin/volume/tools/key_maker.hpp"
 
 namespace diskhb::cli {

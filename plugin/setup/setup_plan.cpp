@@ -227,11 +227,6 @@ bool plan_round::restarts_rings() const {
     return changes_rings() || has(gap_kind::relay_differs) || lacks_rights;
 }
 
-bool setup_plan::changes_anything() const {
-    return !format.empty() ||
-           std::ranges::any_of(steps, [](const auto& step) { return !step.actions.empty(); });
-}
-
 setup_plan plan_for(const plan_facts& input) {
     if (input.volumes.former.empty()) {
         return plan_rounds(input);

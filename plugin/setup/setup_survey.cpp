@@ -18,11 +18,12 @@
 #include "plugin/setup/conf_steps.hpp"
 #include "plugin/setup/node_supply.hpp"
 #include "plugin/setup/plan_obstacles.hpp"
+#include "plugin/setup/volume_survey.hpp"
 #include "plugin/status/facts/cluster_survey.hpp"
 #include "plugin/status/facts/network_users.hpp"
+#include "plugin/status/facts/node_survey.hpp"
 #include "plugin/text/waiting.hpp"
 #include "plugin/traffic/relay/setup/relay_plan.hpp"
-#include "plugin/volume/setup/volume_survey.hpp"
 #include "plugin/volume/tools/placement_reader.hpp"
 
 namespace diskhb::cli {

@@ -2,34 +2,11 @@
 #include "plugin/setup/wanted_layout.hpp"
 
 #include "plugin/pacemaker/findings/cib.hpp"
-#include "plugin/paths/keys/path_rules.hpp"
 #include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/quorum/setup/wanted_quorum.hpp"
-#include "plugin/ring/setup/ring_place.hpp"
 
 namespace diskhb::cli {
 namespace {
-
-using ringd::service_rule;
-
-std::string service_rule_in(const host_config& config) {
-    return config.root["paths"]["services"].value_or(std::string());
-}
-
-bool has_manager(const plan_facts& input) {
-    return input.pacemaker.runs || !input.pacemaker.cib.empty() || input.master;
-}
-
-// The value of `services` with which this file means the same to diskhbd without its idle keys.
-// Only a relay tells "move" from "close".
-std::string acting_rule_in(const host_config& config, bool has_relay) {
-    auto written = service_rule_in(config);
-    if (written == name_of(service_rule::move)) {
-        return has_relay ? written : name_of(service_rule::close);
-    }
-    return written == "auto" || config.root["paths"]["max_on_ring_s"] ? name_of(service_rule::close)
-                                                                      : written;
-}
 
 void refuse_idle_choice(const plan_facts& input, const health::layout& wanted) {
     if (!input.wish.asks_to_close) {
@@ -115,61 +92,6 @@ health::node_state present_state(const plan_facts& input) {
     has.written.units = input.host.active_units;
     has.is_device_unfit = !input.wish.remove && drops_device(input);
     return has;
-}
-
-// The link may have come from another node already.
-bool is_first_setup(const plan_facts& input) {
-    const auto& volumes = input.wish.volumes;
-    if (input.wish.remove || volumes.empty() || input.is_config_borrowed ||
-        input.config.rings.size() > 1 || (volumes.size() > 1 && input.config.text)) {
-        return false;
-    }
-    return !is_used(input.conf, wanted_rings(input).front().link) ||
-           (input.host.interfaces.empty() && !input.record &&
-            !input.host.active_units.contains("diskhbd"));
-}
-
-bool has_declined_agents(const plan_facts& input) {
-    const bool is_noted = input.config.text.value_or("").find(no_agents_line) != std::string::npos;
-    return (input.wish.without_agents || (is_noted && input.wish.is_repair())) &&
-           agents_in(input.pacemaker.cib).types.empty();
-}
-
-std::string planned_service_rule(const plan_facts& input) {
-    if (input.wish.asks_to_close) {
-        return name_of(service_rule::close);
-    }
-    const bool has_relay = input.wish.relay.value_or(input.config.has_relay());
-    auto rule = acting_rule_in(input.config, has_relay);
-    if (!rule.empty() || !has_manager(input) ||
-        (input.wish.volumes.empty() && input.config.rings.empty())) {
-        return rule;
-    }
-    // What the other nodes have chosen holds for this one too.
-    for (const auto& theirs : input.others.configs) {
-        if (rule = acting_rule_in(theirs, has_relay); !rule.empty()) {
-            return rule;
-        }
-    }
-    return name_of(service_rule::close);
-}
-
-bool changes_service_rule(const plan_facts& input) {
-    return planned_service_rule(input) != service_rule_in(input.config);
-}
-
-bool switches_service_rule(const plan_facts& input) {
-    return input.wish.asks_to_close && changes_service_rule(input) && !is_first_setup(input);
-}
-
-bool will_follow_network(const plan_facts& input) {
-    const auto rule = planned_service_rule(input);
-    return !rule.empty() && rule != name_of(service_rule::stay);
-}
-
-bool does_without_agents(const plan_facts& input) {
-    return will_follow_network(input) && agents_in(input.pacemaker.cib).types.empty() &&
-           (!input.host.programs.contains("ocf:diskhb") || input.others.lack_agents);
 }
 
 }  // namespace diskhb::cli

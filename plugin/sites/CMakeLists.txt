@@ -1,10 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 target_sources(diskhb_sites PRIVATE copy_command.cpp copy_message.cpp copy_network.cpp copy_report.cpp
     copy_runner.cpp copy_service.cpp)
-target_sources(diskhb_cli PRIVATE commands/copy_attributes.cpp)
+target_sources(diskhb_sites_parts PRIVATE commands/copy_attributes.cpp setup/sites.cpp)
 target_sources(diskhb_command PRIVATE commands/copy_verb.cpp)
-target_sources(diskhb_config PRIVATE keys/volume_roles.cpp)
-target_sources(diskhb_setup PRIVATE setup/sites.cpp)
 
 add_executable(diskhb-copyd daemon/copy_daemon.cpp daemon/main.cpp)
 target_link_libraries(diskhb-copyd PRIVATE diskhb_daemon diskhb_volume)

@@ -13,8 +13,8 @@
 #include <span>
 #include <vector>
 
+#include "plugin/config/peer_config.hpp"
 #include "plugin/ring/replaceable.hpp"
-#include "plugin/traffic/keys/peer_config.hpp"
 #include "plugin/traffic/route_table.hpp"
 
 namespace diskhb::ringd {

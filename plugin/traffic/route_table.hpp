@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
+#include "plugin/config/route_config.hpp"
 #include "plugin/net/packet.hpp"
 #include "plugin/ring/replaceable.hpp"
-#include "plugin/traffic/keys/route_config.hpp"
 
 namespace diskhb::ringd {
 

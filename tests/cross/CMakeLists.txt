@@ -20,7 +20,7 @@ set(sources
 list(TRANSFORM sources PREPEND ../unit/)
 add_executable(portable_tests plain_mutexes.cpp ${sources})
 set_target_properties(portable_tests PROPERTIES UNITY_BUILD OFF)
-target_link_libraries(portable_tests PRIVATE diskhb_test_support diskhb_cli GTest::gmock GTest::gtest_main)
+target_link_libraries(portable_tests PRIVATE diskhb_test_support diskhb_volume GTest::gmock GTest::gtest_main)
 target_compile_options(portable_tests PRIVATE -Wno-restrict)
 target_precompile_headers(portable_tests PRIVATE ${library_headers} <gmock/gmock.h>)
 

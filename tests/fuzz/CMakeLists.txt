@@ -36,7 +36,7 @@ if(with_libfuzzer)
     target_link_libraries(fuzz_main PRIVATE fuzz_flags)
 else()
     add_executable(fuzz seeded_main.cpp)
-    target_link_libraries(fuzz PRIVATE fuzz_flags diskhb_test_support diskhbd_parts diskhb_quorum diskhb_cli diskhb_replaying)
+    target_link_libraries(fuzz PRIVATE fuzz_flags diskhb_test_support diskhbd_parts diskhb_quorumd diskhb_setup diskhb_replaying)
     use_headers(diskhb_test_headers fuzz)
     target_compile_options(fuzz PRIVATE -Og -Wno-restrict -Wno-missing-field-initializers)
     target_link_libraries(fuzz PRIVATE GTest::gmock) # for the options of those headers
@@ -93,7 +93,7 @@ add_fuzz_targets(packet_parsers EDITS 200000
     TARGETS ip_packet routed_packet udp_packet gateway_answer peer_probe path_note relay
     SOURCES packet_fuzz.cpp
     PARSERS plugin/net/icmp_echo.cpp plugin/net/ip_address.cpp plugin/net/ip_prefix.cpp plugin/net/packet.cpp
-        plugin/net/udp_packet.cpp plugin/traffic/keys/route_config.cpp plugin/notes/path_view.cpp
+        plugin/net/udp_packet.cpp plugin/config/route_config.cpp plugin/notes/path_view.cpp
         plugin/sensor/peer_probe.cpp plugin/traffic/peers/floating_claims.cpp plugin/traffic/peer_table.cpp
         plugin/sensor/probe_datagram.cpp plugin/traffic/peers/subnet_list.cpp
         plugin/traffic/route_table.cpp plugin/net/neighbour_packet.cpp plugin/net/offload.cpp
@@ -102,13 +102,13 @@ add_fuzz_targets(packet_parsers EDITS 200000
 add_fuzz_targets(group_parsers EDITS 100000
     TARGETS group_message quorum_word
     SOURCES group_fuzz.cpp
-    PARSERS plugin/status/findings/group_message.cpp plugin/quorum/lease/volume_relation.cpp
+    PARSERS plugin/health/group_message.cpp plugin/quorum/lease/volume_relation.cpp
         plugin/quorum/vote/word_exchange.cpp)
 
 add_fuzz_targets(json_parsers EDITS 30000 DICTIONARY json.dict
     TARGETS watch_note team_message route_message copy_message control_request quorum_request
     SOURCES json_fuzz.cpp
-    PARSERS diskhb/control/control_request.cpp plugin/daemon/control_reply.cpp plugin/status/facts/daemon_status.cpp
+    PARSERS diskhb/control/control_request.cpp plugin/daemon/control_reply.cpp plugin/command/daemon_status.cpp
         plugin/quorum/quorum_status.cpp plugin/sites/copy_message.cpp plugin/traffic/routes/route_message.cpp)
 
 add_fuzz_targets(replay_parsers EDITS 30000
@@ -120,7 +120,7 @@ add_fuzz_targets(conf_parsers EDITS 10000 DICTIONARY corosync.dict
     TARGETS corosync_conf conf_edit
     SOURCES conf_fuzz.cpp
     PARSERS plugin/corosync/conf/conf_text.cpp plugin/corosync/conf/corosync_conf.cpp
-        plugin/corosync/conf/link_roles.cpp plugin/corosync/conf/timer_advice.cpp plugin/setup/conf_edit.cpp
+        plugin/corosync/conf/link_roles.cpp plugin/corosync/conf/timer_advice.cpp plugin/plan/conf_edit.cpp
         plugin/setup/conf_agreement.cpp plugin/ring/setup/ring_place.cpp tests/support/source_path.cpp)
 
 if(with_libfuzzer)

@@ -5,8 +5,8 @@
 #include <set>
 
 #include "base/content_of.hpp"
+#include "plugin/plan/conf_edit.hpp"
 #include "plugin/setup/conf_agreement.hpp"
-#include "plugin/setup/conf_edit.hpp"
 #include "support/source_path.hpp"
 #include "target.hpp"
 

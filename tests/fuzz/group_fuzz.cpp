@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The binary messages of the process groups. The group for maintenance carries no messages.
+#include "plugin/health/group_message.hpp"
 #include "plugin/quorum/vote/word_exchange.hpp"
-#include "plugin/status/findings/group_message.hpp"
 #include "target.hpp"
 
 namespace diskhb::fuzz {

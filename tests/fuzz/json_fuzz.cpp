@@ -5,14 +5,14 @@
 
 #include "base/printable.hpp"
 #include "control/control_request.hpp"
+#include "plugin/command/daemon_status.hpp"
+#include "plugin/config/route_config.hpp"
 #include "plugin/control/setup_output.hpp"
 #include "plugin/daemon/json_message.hpp"
 #include "plugin/quorum/quorum_status.hpp"
 #include "plugin/ring/datagram_topic.hpp"
 #include "plugin/setup/team.hpp"
 #include "plugin/sites/copy_message.hpp"
-#include "plugin/status/facts/daemon_status.hpp"
-#include "plugin/traffic/keys/route_config.hpp"
 #include "plugin/traffic/routes/route_message.hpp"
 #include "target.hpp"
 

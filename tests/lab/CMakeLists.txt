@@ -20,7 +20,7 @@ add_cases(cpg_stream_tests unit)
 add_executable(always_yes programs/always_yes.cpp)
 target_link_libraries(always_yes PRIVATE diskhb_corosync)
 add_executable(vote_probe programs/vote_probe.cpp)
-target_link_libraries(vote_probe PRIVATE diskhb_quorum CLI11::CLI11)
+target_link_libraries(vote_probe PRIVATE diskhb_quorumd CLI11::CLI11)
 
 # Reads the nodelist while one request after another is turned down.
 add_executable(cmap_probe programs/cmap_probe.cpp)
@@ -41,7 +41,7 @@ foreach(program diskhbd/diskhbd quorum/diskhb-quorumd)
         OUTPUT_NAME ${name} RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test_feature/bin)
 endforeach()
 target_link_libraries(diskhbd_with_test_feature PRIVATE diskhbd_parts)
-target_link_libraries(diskhb-quorumd_with_test_feature PRIVATE diskhb_quorum)
+target_link_libraries(diskhb-quorumd_with_test_feature PRIVATE diskhb_quorumd)
 
 # A test program that is one end of a channel.
 add_executable(channel_stream programs/channel_stream.cpp)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Links each target of plugin/ whole, with only the targets that it names. So the build fails if a
-# folder calls into one above it.
+# Links the library of each folder of plugin/ whole, with only those that it names. So the build fails
+# if a folder, or one of its parts, calls into one above it.
 file(CONFIGURE OUTPUT nothing.cpp CONTENT "int main() {}\n")
 add_library(empty_main OBJECT ${CMAKE_CURRENT_BINARY_DIR}/nothing.cpp)
 get_property(folders GLOBAL PROPERTY diskhb_folders)

@@ -124,7 +124,7 @@ add_headers(diskhb_test_headers ${plugin_headers} <gmock/gmock.h>)
 target_link_libraries(diskhb_test_headers PRIVATE GTest::gmock)
 target_compile_options(diskhb_test_headers PRIVATE -Og)
 foreach(program unit_tests single_threaded_tests)
-    target_link_libraries(${program} PRIVATE diskhb_test_support diskhbd_parts diskhb_quorum diskhb_cli
+    target_link_libraries(${program} PRIVATE diskhb_test_support diskhbd_parts diskhb_quorumd diskhb_setup
         GTest::gtest GTest::gmock GTest::gtest_main)
     set_target_properties(${program} PROPERTIES UNITY_BUILD_MODE GROUP)
     use_headers(diskhb_test_headers ${program})
@@ -151,7 +151,7 @@ endif()
 # The engine's part of unit_tests, for which ThreadSanitizer needs half of the build.
 if(DISKHB_SANITIZE MATCHES "thread")
     add_executable(engine_tests ${threaded_engine})
-    target_link_libraries(engine_tests PRIVATE diskhb_test_support diskhb_volume_tools GTest::gmock GTest::gtest_main)
+    target_link_libraries(engine_tests PRIVATE diskhb_test_support diskhb_volume GTest::gmock GTest::gtest_main)
     use_headers(diskhb_test_headers engine_tests)
     target_compile_options(engine_tests PRIVATE -Og -Wno-restrict)
     add_cases(engine_tests engine SUFFIX .engine_tests ${properties})
@@ -161,7 +161,7 @@ endif()
 add_executable(seal_tests device/key_file_test.cpp engine/node_seal_test.cpp
     engine/receiver_seal_test.cpp format/seal_test.cpp log/peer_reader_seal_test.cpp
     quorum/lease/lease_seal_test.cpp)
-target_link_libraries(seal_tests PRIVATE diskhb_test_support diskhb_quorum_lease
+target_link_libraries(seal_tests PRIVATE diskhb_test_support diskhb_quorumd
     GTest::gtest GTest::gmock GTest::gtest_main)
 use_headers(diskhb_test_headers seal_tests)
 target_compile_options(seal_tests PRIVATE -Og -Wno-restrict)

@@ -136,4 +136,8 @@ host_identity read_host_identity();
 // boot. Null if no node matches.
 const conf_node* find_local_node(const corosync_conf& conf, const host_identity& host);
 
+// This node's addresses on Corosync's links other than the rings. May block: resolves host names.
+std::vector<net::ip_address> addresses_on_network(const corosync_conf& conf,
+                                                  const std::vector<unsigned>& ring_links);
+
 }  // namespace diskhb::corosync

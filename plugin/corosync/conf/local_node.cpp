@@ -71,4 +71,19 @@ const conf_node* find_local_node(const corosync_conf& conf, const host_identity&
     return node != nullptr ? node : find_if_named(conf, is_ours);
 }
 
+std::vector<net::ip_address> addresses_on_network(const corosync_conf& conf,
+                                                  const std::vector<unsigned>& ring_links) {
+    std::vector<net::ip_address> addresses;
+    const auto* const node = find_local_node(conf, read_host_identity());
+    for (unsigned link = 0; node != nullptr && link < node->ring_address.size(); ++link) {
+        const bool is_ring = std::ranges::find(ring_links, link) != ring_links.end();
+        if (const auto& text = node->ring_address[link]; !is_ring && !text.empty()) {
+            if (const auto address = net::resolve(text, conf.totem.ip_version)) {
+                addresses.push_back(*address);
+            }
+        }
+    }
+    return addresses;
+}
+
 }  // namespace diskhb::corosync

@@ -6,9 +6,9 @@
 
 #include <algorithm>
 
+#include "plugin/config/path_config.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
-#include "plugin/paths/keys/path_config.hpp"
-#include "plugin/status/findings/faults.hpp"
+#include "plugin/health/faults.hpp"
 #include "plugin/text/text.hpp"
 
 namespace diskhb::cli {

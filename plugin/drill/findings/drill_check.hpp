@@ -12,9 +12,9 @@
 #include "control/ring_status.hpp"
 #include "plugin/control/finding.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
+#include "plugin/health/group_message.hpp"
 #include "plugin/history/event_text.hpp"
 #include "plugin/history/interconnect.hpp"
-#include "plugin/status/findings/group_message.hpp"
 
 namespace diskhb::cli {
 

@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "plugin/drill/watch/stream_record.hpp"
+#include "plugin/health/group_message.hpp"
 #include "plugin/history/event_text.hpp"
-#include "plugin/status/findings/group_message.hpp"
 
 namespace diskhb::drill {
 

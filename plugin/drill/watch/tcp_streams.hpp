@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "control/ring_status.hpp"
-#include "plugin/status/findings/group_message.hpp"
+#include "plugin/health/group_message.hpp"
 
 namespace diskhb::drill {
 

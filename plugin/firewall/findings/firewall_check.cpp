@@ -6,7 +6,7 @@
 #include <net/if.h>
 
 #include "base/printable.hpp"
-#include "plugin/status/findings/findings.hpp"
+#include "plugin/command/findings.hpp"
 
 namespace diskhb::cli {
 

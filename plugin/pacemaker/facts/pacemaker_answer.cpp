@@ -10,10 +10,10 @@
 #include <cstring>
 #include <filesystem>
 
+#include "plugin/command/daemon_status.hpp"
 #include "plugin/control/pacemaker_status.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/pacemaker/policy/action_episodes.hpp"
-#include "plugin/status/facts/daemon_status.hpp"
 #include "plugin/text/reply_text.hpp"
 #include "plugin/text/text.hpp"
 

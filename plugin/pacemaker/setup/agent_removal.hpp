@@ -2,7 +2,7 @@
 // Takes diskhb's agents and rules out of Pacemaker's configuration. Pure; thread-safe.
 #pragma once
 
-#include "plugin/setup/setup_plan.hpp"
+#include "plugin/plan/plan.hpp"
 
 namespace diskhb::cli {
 

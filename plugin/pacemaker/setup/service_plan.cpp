@@ -4,8 +4,9 @@
 #include <fmt/format.h>
 
 #include "plugin/pacemaker/findings/cib.hpp"
-#include "plugin/setup/wanted_layout.hpp"
-#include "plugin/status/findings/warnings.hpp"
+#include "plugin/pacemaker/findings/warnings.hpp"
+#include "plugin/pacemaker/setup/wanted_services.hpp"
+#include "plugin/ring/setup/wanted_rings.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -3,8 +3,8 @@
 // Pure functions; thread-safe.
 #pragma once
 
-#include "plugin/paths/keys/path_rules.hpp"
-#include "plugin/setup/setup_plan.hpp"
+#include "plugin/config/path_rules.hpp"
+#include "plugin/plan/plan.hpp"
 
 namespace diskhb::cli {
 

@@ -5,7 +5,7 @@
 
 #include <chrono>
 
-#include "plugin/paths/keys/path_rules.hpp"
+#include "plugin/config/path_rules.hpp"
 #include "plugin/paths/policy/reasons.hpp"
 #include "plugin/sensor/recorded.hpp"
 

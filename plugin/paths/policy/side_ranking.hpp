@@ -3,7 +3,7 @@
 // function of the nodes' views, so all nodes that read the same views get the same result.
 #pragma once
 
-#include "plugin/paths/keys/path_rules.hpp"
+#include "plugin/config/path_rules.hpp"
 #include "plugin/paths/policy/cluster_map.hpp"
 
 namespace diskhb::ringd {

@@ -11,7 +11,7 @@
 
 #include "base/printable.hpp"
 #include "control/control_client.hpp"
-#include "plugin/cli/daemon_sockets.hpp"
+#include "plugin/command/daemon_sockets.hpp"
 #include "plugin/host/remote.hpp"
 #include "plugin/quorum/keys/quorum_config.hpp"
 #include "plugin/text/reply_text.hpp"

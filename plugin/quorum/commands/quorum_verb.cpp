@@ -8,7 +8,7 @@
 
 #include "base/printable.hpp"
 #include "control/control_client.hpp"
-#include "plugin/cli/daemon_sockets.hpp"
+#include "plugin/command/daemon_sockets.hpp"
 #include "plugin/config/host_config.hpp"
 #include "plugin/host/service_account.hpp"
 #include "plugin/quorum/commands/override_verb.hpp"

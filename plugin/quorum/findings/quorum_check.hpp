@@ -12,9 +12,10 @@
 #include <vector>
 
 #include "format/superblock.hpp"
+#include "plugin/command/findings.hpp"
 #include "plugin/control/quorum_status.hpp"
+#include "plugin/health/host_facts.hpp"
 #include "plugin/quorum/keys/quorum_config.hpp"
-#include "plugin/status/findings/findings.hpp"
 #include "plugin/volume/storage_facts.hpp"
 
 namespace diskhb::cli {
@@ -31,12 +32,6 @@ struct quorum_volume_facts {
     format::slot_map owners;
     quorumd::device_report device;  // as identified on this host
     std::vector<path_silence> paths;
-};
-
-struct sbd_device_facts {
-    std::string path;
-    std::optional<std::chrono::milliseconds> watchdog;  // timeout in the SBD header; 0: disabled
-    std::string error;  // why `watchdog` could not be read; begins with the path
 };
 
 struct quorum_check_facts {

@@ -2,7 +2,8 @@
 // The quorum device that `diskhb setup --quorum` adds. Thread-safe.
 #pragma once
 
-#include "plugin/setup/setup_plan.hpp"
+#include "plugin/plan/plan.hpp"
+#include "plugin/quorum/findings/quorum_check.hpp"
 
 namespace diskhb::cli {
 

@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "plugin/plan/config_edit.hpp"
 #include "plugin/quorum/setup/setup_quorum.hpp"
-#include "plugin/setup/config_edit.hpp"
 #include "plugin/text/text.hpp"
 
 namespace diskhb::cli {

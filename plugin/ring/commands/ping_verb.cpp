@@ -15,7 +15,7 @@
 #include "control/control_client.hpp"
 #include "control/ring_status.hpp"
 #include "diskhb/error.hpp"
-#include "plugin/cli/verbs.hpp"
+#include "plugin/command/verb.hpp"
 #include "plugin/control/command_output.hpp"
 #include "plugin/text/interrupt.hpp"
 #include "plugin/text/json_output.hpp"

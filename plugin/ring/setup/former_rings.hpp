@@ -3,8 +3,7 @@
 // such a link for a failed network, and carries it. Pure functions; thread-safe.
 #pragma once
 
-#include "plugin/setup/plan_facts.hpp"
-#include "plugin/status/facts/cluster_survey.hpp"
+#include "plugin/plan/plan_facts.hpp"
 
 namespace diskhb::cli {
 

@@ -3,7 +3,7 @@
 // place for it, exit_usage for an unusable --network. They may resolve host names. Thread-safe.
 #pragma once
 
-#include "plugin/setup/setup_plan.hpp"
+#include "plugin/plan/plan.hpp"
 
 namespace diskhb::cli {
 

@@ -5,8 +5,8 @@
 #include <fmt/ranges.h>
 
 #include "plugin/corosync/conf/link_roles.hpp"
+#include "plugin/plan/config_edit.hpp"
 #include "plugin/ring/setup/ring_place.hpp"
-#include "plugin/setup/config_edit.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -258,6 +258,18 @@ const ring_layout& leading_ring(const plan_facts& input, const ring_list& rings)
         ring = std::ranges::find(rings, input.wish.interface, &ring_layout::interface);
     }
     return ring == rings.end() ? rings.front() : *ring;
+}
+
+// The link may have come from another node already.
+bool is_first_setup(const plan_facts& input) {
+    const auto& volumes = input.wish.volumes;
+    if (input.wish.remove || volumes.empty() || input.is_config_borrowed ||
+        input.config.rings.size() > 1 || (volumes.size() > 1 && input.config.text)) {
+        return false;
+    }
+    return !is_used(input.conf, wanted_rings(input).front().link) ||
+           (input.host.interfaces.empty() && !input.record &&
+            !input.host.active_units.contains("diskhbd"));
 }
 
 }  // namespace diskhb::cli

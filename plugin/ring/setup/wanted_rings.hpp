@@ -3,7 +3,7 @@
 // setup_error. They may look at paths and resolve host names. Thread-safe.
 #pragma once
 
-#include "plugin/setup/plan_facts.hpp"
+#include "plugin/plan/plan_facts.hpp"
 
 namespace diskhb::cli {
 
@@ -14,5 +14,7 @@ ring_list wanted_rings(const plan_facts& input);
 
 // The ring of plan_facts::leading_volume(). REQUIRES: !rings.empty().
 const health::ring_layout& leading_ring(const plan_facts& input, const ring_list& rings);
+
+bool is_first_setup(const plan_facts& input);
 
 }  // namespace diskhb::cli

@@ -6,7 +6,8 @@
 
 #include "device/same_place.hpp"
 #include "diskhb/copy.hpp"
-#include "plugin/cli/verbs.hpp"
+#include "plugin/command/daemon_status.hpp"
+#include "plugin/command/verb.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/host/remote.hpp"
 #include "plugin/setup/conf_steps.hpp"
@@ -15,8 +16,8 @@
 #include "plugin/setup/setup_job.hpp"
 #include "plugin/setup/setup_steps.hpp"
 #include "plugin/setup/setup_survey.hpp"
+#include "plugin/setup/volume_survey.hpp"
 #include "plugin/status/facts/cluster_survey.hpp"
-#include "plugin/status/facts/daemon_status.hpp"
 #include "plugin/status/facts/protection_survey.hpp"
 #include "plugin/status/findings/protection.hpp"
 #include "plugin/text/json_output.hpp"
@@ -24,7 +25,6 @@
 #include "plugin/text/table.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/text/waiting.hpp"
-#include "plugin/volume/setup/volume_survey.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <array>
 #include <cstdint>
 
-#include "plugin/status/findings/verdict.hpp"
+#include "plugin/health/verdict.hpp"
 #include "plugin/text/reply_text.hpp"
 
 namespace diskhb::cli {

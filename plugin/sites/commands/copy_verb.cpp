@@ -9,7 +9,7 @@
 #include "control/control_request.hpp"
 #include "diskhb/copy.hpp"
 #include "diskhb/error.hpp"
-#include "plugin/cli/daemon_sockets.hpp"
+#include "plugin/command/daemon_sockets.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/control/command_output.hpp"
 #include "plugin/sites/commands/copy_attributes.hpp"

@@ -4,9 +4,9 @@
 #include <unistd.h>
 
 #include "diskhb/copy.hpp"
-#include "plugin/cli/verbs.hpp"
+#include "plugin/command/daemon_status.hpp"
+#include "plugin/status/commands/check_verb.hpp"
 #include "plugin/status/facts/cluster_survey.hpp"
-#include "plugin/status/facts/daemon_status.hpp"
 #include "plugin/status/facts/node_survey.hpp"
 #include "plugin/status/facts/protection_survey.hpp"
 #include "plugin/status/findings/cluster_check.hpp"

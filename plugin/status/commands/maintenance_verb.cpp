@@ -15,7 +15,8 @@
 #include <thread>
 
 #include "base/printable.hpp"
-#include "plugin/cli/daemon_sockets.hpp"
+#include "plugin/command/daemon_sockets.hpp"
+#include "plugin/command/daemon_status.hpp"
 #include "plugin/config/host_config.hpp"
 #include "plugin/config/host_list.hpp"
 #include "plugin/config/ring_config.hpp"
@@ -25,7 +26,6 @@
 #include "plugin/host/file.hpp"
 #include "plugin/host/remote.hpp"
 #include "plugin/status/facts/cluster_survey.hpp"
-#include "plugin/status/facts/daemon_status.hpp"
 #include "plugin/status/findings/maintenance_check.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/waiting.hpp"

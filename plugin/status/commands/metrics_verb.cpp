@@ -16,11 +16,11 @@
 
 #include "control/control_client.hpp"
 #include "diskhb/error.hpp"
-#include "plugin/cli/daemon_sockets.hpp"
+#include "plugin/command/daemon_sockets.hpp"
+#include "plugin/command/daemon_status.hpp"
 #include "plugin/daemon/maintenance.hpp"
 #include "plugin/host/file.hpp"
 #include "plugin/status/commands/metrics.hpp"
-#include "plugin/status/facts/daemon_status.hpp"
 #include "plugin/status/watch/level_server.hpp"
 
 namespace diskhb::cli {

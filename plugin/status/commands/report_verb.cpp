@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "base/printable.hpp"
-#include "plugin/cli/verbs.hpp"
+#include "plugin/command/verb.hpp"
 #include "plugin/config/host_config.hpp"
 #include "plugin/config/host_list.hpp"
 #include "plugin/host/file.hpp"

@@ -10,10 +10,10 @@
 #include <memory>
 
 #include "diskhb/error.hpp"
-#include "plugin/cli/daemon_sockets.hpp"
-#include "plugin/cli/verbs.hpp"
+#include "plugin/command/daemon_sockets.hpp"
+#include "plugin/command/daemon_status.hpp"
+#include "plugin/command/verb.hpp"
 #include "plugin/status/commands/top.hpp"
-#include "plugin/status/facts/daemon_status.hpp"
 #include "plugin/text/interrupt.hpp"
 #include "plugin/text/table.hpp"
 

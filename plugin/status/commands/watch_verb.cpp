@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // diskhb watch: reports within a fraction of a second whether the cluster is running on its network
 // or on a ring.
-#include "plugin/cli/verbs.hpp"
+#include "plugin/command/verb.hpp"
 #include "plugin/status/watch/watcher.hpp"
 
 namespace diskhb::cli {

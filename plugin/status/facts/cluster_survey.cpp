@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/status/facts/cluster_survey.hpp"
 
+#include "plugin/command/daemon_status.hpp"
 #include "plugin/config/host_list.hpp"
 #include "plugin/host/corosync_answer.hpp"
 #include "plugin/quorum/keys/quorum_config.hpp"
-#include "plugin/status/facts/daemon_status.hpp"
 #include "plugin/status/group/cluster_status.hpp"
 
 namespace diskhb::cli {

@@ -3,16 +3,10 @@
 #pragma once
 
 #include "plugin/config/host_config.hpp"
-#include "plugin/status/findings/cluster_picture.hpp"
+#include "plugin/health/cluster_picture.hpp"
 
 namespace diskhb::cli {
 
-// What this node's Corosync and diskhbd say. What they do not say is part of the result.
-struct local_answers {
-    ring_answer daemon;
-    std::optional<corosync::link_report> links;
-    cluster_picture cluster;  // with this node's own sight
-};
 local_answers ask_here(const host_config& config, const corosync::corosync_conf& conf,
                        const std::string& socket);
 

@@ -198,21 +198,6 @@ const char* cib_path() {
 
 }  // namespace
 
-std::vector<net::ip_address> addresses_on_network(const corosync::corosync_conf& conf,
-                                                  const std::vector<unsigned>& ring_links) {
-    std::vector<net::ip_address> addresses;
-    const auto* const node = corosync::find_local_node(conf, corosync::read_host_identity());
-    for (unsigned link = 0; node != nullptr && link < node->ring_address.size(); ++link) {
-        const bool is_ring = std::ranges::find(ring_links, link) != ring_links.end();
-        if (const auto& text = node->ring_address[link]; !is_ring && !text.empty()) {
-            if (const auto address = net::resolve(text, conf.totem.ip_version)) {
-                addresses.push_back(*address);
-            }
-        }
-    }
-    return addresses;
-}
-
 bool do_peers_work(const corosync::corosync_conf& conf, const control::ring_daemon_status& status) {
     std::vector<unsigned> ring_links;
     std::ranges::transform(status.rings, std::back_inserter(ring_links),

@@ -15,10 +15,6 @@ namespace diskhb::cli {
 // the path. Empty if it cannot be read.
 std::string stored_cib();
 
-// This node's addresses on Corosync's links other than the rings. May block: resolves host names.
-std::vector<net::ip_address> addresses_on_network(const corosync::corosync_conf& conf,
-                                                  const std::vector<unsigned>& ring_links);
-
 // Whether `peers` works with every node that is alive. Judges by the first network, because DLM
 // over TCP uses no other. A pure function.
 bool do_peers_work(const corosync::corosync_conf& conf, const control::ring_daemon_status& status);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "plugin/config/host_config.hpp"
+#include "plugin/health/host_facts.hpp"
 #include "plugin/status/findings/setup_check.hpp"
 
 namespace diskhb::cli {
@@ -21,8 +22,6 @@ void add_dlm_of_cluster(setup_check_facts& input);
 // The file that another program copies over this corosync.conf. Throws setup_error.
 std::optional<corosync::corosync_conf> master_of(const std::string& conf_path);
 
-// What corosync-qdevice.service is on this host.
-enum class qdevice_unit { none, shim, real };
 qdevice_unit find_qdevice_unit();
 
 }  // namespace diskhb::cli

@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
+#include "plugin/command/findings.hpp"
 #include "plugin/pacemaker/findings/stonith_check.hpp"
-#include "plugin/status/findings/findings.hpp"
 #include "plugin/status/findings/settings_check.hpp"
 #include "plugin/text/text.hpp"
 

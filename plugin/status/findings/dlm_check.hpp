@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
+#include "plugin/command/findings.hpp"
 #include "plugin/control/answers.hpp"
 #include "plugin/firewall/firewall.hpp"
-#include "plugin/status/findings/findings.hpp"
 
 namespace diskhb::cli {
 

@@ -2,7 +2,7 @@
 #include "plugin/status/findings/host_protection.hpp"
 
 #include "base/printable.hpp"
-#include "plugin/status/findings/cluster_picture.hpp"
+#include "plugin/health/cluster_picture.hpp"
 
 namespace diskhb::cli {
 namespace {

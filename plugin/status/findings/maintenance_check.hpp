@@ -10,7 +10,7 @@
 #include "control/ring_status.hpp"
 #include "plugin/control/maintenance_output.hpp"
 #include "plugin/control/quorum_status.hpp"
-#include "plugin/status/findings/cluster_picture.hpp"
+#include "plugin/health/cluster_picture.hpp"
 
 namespace diskhb::cli {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "plugin/status/findings/findings.hpp"
+#include "plugin/command/findings.hpp"
 
 namespace diskhb::cli {
 

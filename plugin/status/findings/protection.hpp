@@ -3,7 +3,7 @@
 // functions; thread-safe.
 #pragma once
 
-#include "plugin/status/findings/cluster_picture.hpp"
+#include "plugin/health/cluster_picture.hpp"
 
 namespace diskhb::cli {
 

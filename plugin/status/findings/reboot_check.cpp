@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/status/findings/setup_check.hpp"
+#include "plugin/status/findings/reboot_check.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -12,8 +12,9 @@
 #include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/corosync/conf/timer_advice.hpp"
 #include "plugin/drill/findings/drill_check.hpp"
+#include "plugin/pacemaker/findings/warnings.hpp"
 #include "plugin/status/findings/protection.hpp"
-#include "plugin/status/findings/warnings.hpp"
+#include "plugin/status/findings/reboot_check.hpp"
 #include "plugin/status/findings/watchdog_check.hpp"
 #include "plugin/volume/findings/seal_check.hpp"
 

@@ -9,13 +9,13 @@
 #include <vector>
 
 #include "control/ring_status.hpp"
+#include "plugin/command/findings.hpp"
+#include "plugin/config/path_rules.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/corosync/link_states.hpp"
 #include "plugin/firewall/findings/firewall_check.hpp"
-#include "plugin/paths/keys/path_rules.hpp"
-#include "plugin/status/findings/cluster_picture.hpp"
-#include "plugin/status/findings/findings.hpp"
-#include "plugin/status/findings/layout_gaps.hpp"
+#include "plugin/health/cluster_picture.hpp"
+#include "plugin/health/layout_gaps.hpp"
 #include "plugin/status/findings/network_needs.hpp"
 #include "plugin/volume/storage_facts.hpp"
 
@@ -74,8 +74,5 @@ std::vector<finding> slow_links(const corosync::corosync_conf& conf,
 control::cluster_check_output check_node(const setup_check_facts& input);
 // With those faults, sorted by severity.
 std::vector<finding> check_setup(const setup_check_facts& input);
-
-// Whether a node would come back from a reboot with what it has now.
-std::vector<finding> check_reboot(const setup_check_facts& input);
 
 }  // namespace diskhb::cli

@@ -9,8 +9,8 @@
 #include <random>
 #include <set>
 
+#include "plugin/command/daemon_status.hpp"
 #include "plugin/daemon/json_message.hpp"
-#include "plugin/status/facts/daemon_status.hpp"
 #include "plugin/status/group/cluster_session.hpp"
 #include "plugin/status/group/record_exchange.hpp"
 #include "plugin/text/text.hpp"

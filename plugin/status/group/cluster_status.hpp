@@ -9,8 +9,8 @@
 
 #include "plugin/config/host_config.hpp"
 #include "plugin/control/cluster_output.hpp"
+#include "plugin/health/cluster_picture.hpp"
 #include "plugin/history/episode_book.hpp"
-#include "plugin/status/findings/cluster_picture.hpp"
 
 namespace diskhb::cli {
 

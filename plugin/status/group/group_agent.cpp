@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "plugin/command/daemon_status.hpp"
 #include "plugin/daemon/control_call.hpp"
 #include "plugin/daemon/maintenance.hpp"
-#include "plugin/status/facts/daemon_status.hpp"
+#include "plugin/health/cluster_picture.hpp"
 #include "plugin/status/facts/dlm.hpp"
-#include "plugin/status/findings/cluster_picture.hpp"
 #include "plugin/status/group/record_exchange.hpp"
 
 namespace diskhb::cli {

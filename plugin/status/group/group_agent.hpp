@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "plugin/drill/watch/drill_agent.hpp"
+#include "plugin/health/cluster_picture.hpp"
+#include "plugin/health/group_message.hpp"
 #include "plugin/history/episode_book.hpp"
 #include "plugin/host/programs.hpp"
-#include "plugin/status/findings/cluster_picture.hpp"
-#include "plugin/status/findings/group_message.hpp"
 #include "plugin/status/group/corosync_client.hpp"
 
 namespace diskhb::cli {

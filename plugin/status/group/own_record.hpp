@@ -6,8 +6,8 @@
 
 #include <string>
 
+#include "plugin/health/cluster_picture.hpp"
 #include "plugin/history/episode_book.hpp"
-#include "plugin/status/findings/cluster_picture.hpp"
 
 namespace diskhb::cli {
 

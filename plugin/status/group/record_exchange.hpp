@@ -6,8 +6,8 @@
 
 #include <map>
 
+#include "plugin/health/group_message.hpp"
 #include "plugin/history/episode_book.hpp"
-#include "plugin/status/findings/group_message.hpp"
 
 namespace diskhb::cli {
 

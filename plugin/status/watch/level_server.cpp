@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/status/watch/level_server.hpp"
 
+#include "plugin/command/daemon_status.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/daemon/json_message.hpp"
-#include "plugin/status/facts/daemon_status.hpp"
 #include "plugin/status/group/group_agent.hpp"
 #include "plugin/status/group/own_record.hpp"
 

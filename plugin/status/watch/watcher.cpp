@@ -8,9 +8,9 @@
 #include <csignal>
 #include <cstring>
 
+#include "plugin/command/daemon_status.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/host/drill_mark.hpp"
-#include "plugin/status/facts/daemon_status.hpp"
 #include "plugin/status/watch/action_event.hpp"
 #include "plugin/status/watch/alarm_gate.hpp"
 #include "plugin/status/watch/event_hook.hpp"

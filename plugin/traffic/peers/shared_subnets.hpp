@@ -6,8 +6,8 @@
 
 #include <map>
 
+#include "plugin/config/peer_config.hpp"
 #include "plugin/sensor/network_judge.hpp"
-#include "plugin/traffic/keys/peer_config.hpp"
 #include "plugin/traffic/peers/own_subnets.hpp"
 
 namespace diskhb::ringd {

@@ -6,8 +6,8 @@
 #include <map>
 #include <set>
 
+#include "plugin/config/peer_config.hpp"
 #include "plugin/net/ports.hpp"
-#include "plugin/traffic/keys/peer_config.hpp"
 
 namespace diskhb::ringd {
 

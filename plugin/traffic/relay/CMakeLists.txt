@@ -2,6 +2,5 @@
 target_sources(diskhb_traffic PRIVATE cut_ports.cpp lent_port.cpp port_inlet.cpp relay_message.cpp
     relay_recorder.cpp relay_report.cpp relay_service.cpp)
 target_sources(diskhb_traffic_policy PRIVATE address_claims.cpp next_hops.cpp relay_broker.cpp relay_policy.cpp)
-target_sources(diskhb_setup PRIVATE setup/relay_plan.cpp)
-target_sources(diskhb_status PRIVATE facts/relay_survey.cpp findings/relay_check.cpp)
-target_sources(diskhb_cli PRIVATE commands/relay_status.cpp)
+target_sources(diskhb_traffic_parts PRIVATE commands/relay_status.cpp facts/relay_survey.cpp
+    findings/relay_check.cpp setup/relay_plan.cpp)

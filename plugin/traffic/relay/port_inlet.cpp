@@ -11,10 +11,10 @@
 #include <cstring>
 #include <system_error>
 
+#include "plugin/config/route_config.hpp"
 #include "plugin/firewall/evaded_filters.hpp"
 #include "plugin/net/neighbour_packet.hpp"
 #include "plugin/ring/tun_device.hpp"
-#include "plugin/traffic/keys/route_config.hpp"
 
 namespace diskhb::ringd {
 namespace {

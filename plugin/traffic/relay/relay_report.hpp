@@ -5,7 +5,7 @@
 #include <spdlog/fwd.h>
 
 #include "control/ring_status.hpp"
-#include "plugin/paths/keys/path_config.hpp"
+#include "plugin/config/path_config.hpp"
 #include "plugin/sensor/relay_proof.hpp"
 
 namespace diskhb::ringd {

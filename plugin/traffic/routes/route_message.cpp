@@ -4,8 +4,8 @@
 #include <nlohmann/json.hpp>
 
 #include "control/record.hpp"
+#include "plugin/config/route_config.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
-#include "plugin/traffic/keys/route_config.hpp"
 
 namespace diskhb::ringd {
 

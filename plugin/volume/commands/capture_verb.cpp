@@ -11,7 +11,7 @@
 #include <thread>
 
 #include "base/clock.hpp"
-#include "plugin/cli/verbs.hpp"
+#include "plugin/command/verb.hpp"
 #include "plugin/config/host_config.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/text/interrupt.hpp"

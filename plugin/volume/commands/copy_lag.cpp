@@ -6,7 +6,7 @@
 
 #include "device/same_place.hpp"
 #include "diskhb/error.hpp"
-#include "plugin/status/facts/daemon_status.hpp"
+#include "plugin/command/daemon_status.hpp"
 
 namespace diskhb::cli {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "plugin/cli/verbs.hpp"
+#include "plugin/command/verb.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/volume/tools/slot_report.hpp"

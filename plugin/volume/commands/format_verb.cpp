@@ -19,7 +19,7 @@
 #include "device/same_place.hpp"
 #include "device/volume_format.hpp"
 #include "format/format_1.hpp"
-#include "plugin/cli/verbs.hpp"
+#include "plugin/command/verb.hpp"
 #include "plugin/config/host_config.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/text.hpp"

@@ -7,7 +7,7 @@
 #include "base/owned_fd.hpp"
 #include "format/format_1.hpp"
 #include "format/program_version.hpp"
-#include "plugin/cli/verbs.hpp"
+#include "plugin/command/verb.hpp"
 #include "plugin/text/json_output.hpp"
 #include "plugin/text/text.hpp"
 #include "plugin/volume/tools/device_facts.hpp"

@@ -4,7 +4,7 @@
 
 #include <filesystem>
 
-#include "plugin/cli/verbs.hpp"
+#include "plugin/command/verb.hpp"
 #include "plugin/config/host_config.hpp"
 #include "plugin/config/host_list.hpp"
 #include "plugin/control/slot_output.hpp"

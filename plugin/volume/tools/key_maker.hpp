@@ -22,13 +22,6 @@ format::shared_key newest_key(const std::string& file);
 // The same, but only the authkey may be a raw secret: any other is a mistake, and may be guessed.
 format::shared_key key_to_seal_with(const std::string& file, const std::string& authkey);
 
-// Such a file still opens the volumes that were sealed with it.
-inline std::string raw_key_text(const std::string& file) {
-    return file +
-           " is not a list of keys, so its whole content serves as the key; unless that is random, "
-           "change the key as in /usr/share/doc/diskhb/operating.md";
-}
-
 // A line of a key file.
 std::string random_key();
 

@@ -5,7 +5,7 @@ add_executable(quorum_sim main.cpp machine.cpp machine_io.cpp machine_volumes.cp
     world_network.cpp world_volumes.cpp)
 each_by_itself(machine.cpp trial.cpp world.cpp world_change.cpp world_faults.cpp)
 use_headers(diskhb_library_headers quorum_sim)
-target_link_libraries(quorum_sim PRIVATE diskhb_quorum diskhb_test_support CLI11::CLI11)
+target_link_libraries(quorum_sim PRIVATE diskhb_quorumd diskhb_test_support CLI11::CLI11)
 
 # A seed with all faults takes about 60 ms of CPU time. The test runs 1,000 seeds by default and
 # 10,000 with DISKHB_SOAK. Under a sanitizer, it runs 75 seeds, which do not include every kind of

@@ -5,7 +5,7 @@ target_link_libraries(situation_models PUBLIC diskhb_net)
 use_headers(diskhb_library_headers situation_models)
 
 add_library(situation_world STATIC daemon.cpp daemon_traffic.cpp set_up.cpp world.cpp)
-target_link_libraries(situation_world PUBLIC situation_models diskhb_paths diskhb_traffic_policy)
+target_link_libraries(situation_world PUBLIC situation_models diskhb_traffic)
 
 add_library(situation_protocol STATIC protocol.cpp)
 target_link_libraries(situation_protocol PUBLIC situation_world)

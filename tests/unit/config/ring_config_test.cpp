@@ -7,7 +7,7 @@
 
 #include <string>
 
-#include "plugin/ring/keys/tuning_config.hpp"
+#include "plugin/config/tuning_config.hpp"
 #include "support/config_error.hpp"
 
 namespace diskhb::ringd::ring_config_tests {

@@ -4,9 +4,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "plugin/command/findings.hpp"
 #include "plugin/pacemaker/facts/pacemaker_health.hpp"
 #include "plugin/sensor/flow_judge.hpp"
-#include "plugin/status/findings/findings.hpp"
 
 namespace diskhb::cli::drill_check_tests {
 namespace {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Messages of Corosync's closed process group (CPG): decoding returns what was encoded, and rejects
 // anything else.
-#include "plugin/status/findings/group_message.hpp"
+#include "plugin/health/group_message.hpp"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

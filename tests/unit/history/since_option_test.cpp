@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/history/commands/since_option.hpp"
+#include "plugin/status/commands/since_option.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The table [paths], and what `diskhb setup` writes for it.
-#include "plugin/paths/keys/path_config.hpp"
+#include "plugin/config/path_config.hpp"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>

@@ -5,8 +5,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "plugin/command/daemon_status.hpp"
 #include "plugin/quorum/commands/quorum_status_text.hpp"
-#include "plugin/status/facts/daemon_status.hpp"
 
 namespace diskhb::cli::quorum_report_tests {
 namespace {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Unusual files that Corosync accepts. The tests of the plans have the usual ones.
-#include "plugin/setup/conf_edit.hpp"
+#include "plugin/plan/conf_edit.hpp"
 
 #include <gmock/gmock.h>
 

@@ -6,10 +6,10 @@
 
 #include "plan_fixture.hpp"
 #include "plugin/config/host_list.hpp"
+#include "plugin/plan/config_edit.hpp"
 #include "plugin/quorum/facts/quorum_survey.hpp"
-#include "plugin/setup/config_edit.hpp"
+#include "plugin/setup/volume_survey.hpp"
 #include "plugin/sites/setup/sites.hpp"
-#include "plugin/volume/setup/volume_survey.hpp"
 
 namespace diskhb::cli::layout_tests {
 namespace {

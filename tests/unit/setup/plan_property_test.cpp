@@ -8,8 +8,8 @@
 #include <regex>
 
 #include "model_node.hpp"
+#include "plugin/plan/config_edit.hpp"
 #include "plugin/ring/setup/ring_place.hpp"
-#include "plugin/setup/config_edit.hpp"
 
 namespace diskhb::cli::plan_property_tests {
 namespace {

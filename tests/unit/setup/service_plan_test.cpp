@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 
 #include "plan_fixture.hpp"
-#include "plugin/setup/config_edit.hpp"
+#include "plugin/plan/config_edit.hpp"
 
 namespace diskhb::cli::service_plan_tests {
 namespace {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Send and receive volumes in diskhb.toml: valid settings, and a clear one-line error for each
 // mistake.
-#include "plugin/sites/keys/volume_roles.hpp"
+#include "plugin/config/volume_roles.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -4,7 +4,7 @@
 
 #include <gmock/gmock.h>
 
-#include "plugin/status/findings/verdict.hpp"
+#include "plugin/health/verdict.hpp"
 
 namespace diskhb::cli::maintenance_check_tests {
 namespace {

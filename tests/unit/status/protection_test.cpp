@@ -2,9 +2,9 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include "plugin/command/findings.hpp"
 #include "plugin/pacemaker/findings/stonith_check.hpp"
 #include "plugin/status/findings/cluster_check.hpp"
-#include "plugin/status/findings/findings.hpp"
 #include "plugin/text/table.hpp"
 
 namespace diskhb::cli::protection_tests {

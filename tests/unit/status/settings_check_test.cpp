@@ -4,10 +4,10 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include "plugin/command/daemon_status.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/diskhbd/node_list.hpp"
 #include "plugin/quorum/keys/quorum_config.hpp"
-#include "plugin/status/facts/daemon_status.hpp"
 
 namespace diskhb::health::settings_check_tests {
 namespace {

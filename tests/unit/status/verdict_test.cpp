@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The rules of diskhb/doc/design/reporting.md, "The verdict", and the lines that the resource
 // agents read.
-#include "plugin/status/findings/verdict.hpp"
+#include "plugin/health/verdict.hpp"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/status/findings/warnings.hpp"
+#include "plugin/pacemaker/findings/warnings.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // All nodes read the [[route]] sections of diskhb.toml in the same way, and refuse invalid routes.
-#include "plugin/traffic/keys/route_config.hpp"
+#include "plugin/config/route_config.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -9,8 +9,8 @@
 
 #include "../setup/plan_fixture.hpp"
 #include "device/exclusive_hold.hpp"
+#include "plugin/setup/setup_placement.hpp"
 #include "plugin/volume/findings/placement_check.hpp"
-#include "plugin/volume/setup/setup_placement.hpp"
 #include "plugin/volume/tools/placement_reader.hpp"
 
 namespace diskhb::volume::placement_tests {

@@ -3,8 +3,8 @@
 
 #include <fmt/ranges.h>
 
+#include "plugin/health/relayed_ports.hpp"
 #include "plugin/text/text.hpp"
-#include "plugin/traffic/relay/findings/relay_check.hpp"
 
 namespace diskhb::cli {
 

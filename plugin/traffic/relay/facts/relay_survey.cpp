@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/traffic/relay/facts/relay_survey.hpp"
 
-#include "plugin/traffic/keys/route_config.hpp"
+#include "plugin/config/route_config.hpp"
 #include "plugin/traffic/relay/relay_scope.hpp"
 #include "plugin/volume/volume_interfaces.hpp"
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "plugin/config/host_config.hpp"
+#include "plugin/control/finding.hpp"
 #include "plugin/corosync/link_states.hpp"
 #include "plugin/traffic/relay/findings/relay_check.hpp"
 

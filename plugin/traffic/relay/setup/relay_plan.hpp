@@ -2,7 +2,7 @@
 // The relay's share of the set-up.
 #pragma once
 
-#include "plugin/setup/setup_plan.hpp"
+#include "plugin/plan/plan.hpp"
 
 namespace diskhb::cli {
 

@@ -4,9 +4,9 @@
 
 #include <gtest/gtest.h>
 
+#include "plugin/config/route_config.hpp"
 #include "plugin/ring/datagram_topic.hpp"
 #include "plugin/sites/copy_message.hpp"
-#include "plugin/traffic/keys/route_config.hpp"
 #include "support/sim_random.hpp"
 
 namespace diskhb::ringd::route_message_tests {

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// `diskhb check`.
+#pragma once
+
+#include "plugin/command/verb.hpp"
+
+namespace diskhb::cli {
+
+verb add_check(CLI::App& app);
+
+}  // namespace diskhb::cli

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// `diskhb history`.
+#pragma once
+
+#include "plugin/command/verb.hpp"
+
+namespace diskhb::cli {
+
+verb add_history(CLI::App& app);
+
+}  // namespace diskhb::cli

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: BSD-3-Clause
+// Whether a node would come back from a reboot with what it has now. A pure function; thread-safe.
+#pragma once
+
+#include "plugin/status/findings/setup_check.hpp"
+
+namespace diskhb::cli {
+
+std::vector<finding> check_reboot(const setup_check_facts& input);
+
+}  // namespace diskhb::cli
