@@ -13,7 +13,7 @@
 #include "plugin/health/layout_gaps.hpp"
 #include "plugin/net/network_use.hpp"
 #include "plugin/plan/conf_edit.hpp"
-#include "plugin/plan/manager_survey.hpp"
+#include "plugin/plan/manager_facts.hpp"
 #include "plugin/volume/placement.hpp"
 
 namespace diskhb::cli {

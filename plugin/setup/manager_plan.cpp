@@ -6,6 +6,8 @@
 #include <boost/algorithm/string/erase.hpp>
 #include <filesystem>
 
+#include "plugin/status/facts/manager_survey.hpp"
+
 namespace diskhb::cli {
 namespace {
 

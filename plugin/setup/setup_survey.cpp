@@ -20,6 +20,7 @@
 #include "plugin/setup/plan_obstacles.hpp"
 #include "plugin/setup/volume_survey.hpp"
 #include "plugin/status/facts/cluster_survey.hpp"
+#include "plugin/status/facts/manager_survey.hpp"
 #include "plugin/status/facts/network_users.hpp"
 #include "plugin/status/facts/node_survey.hpp"
 #include "plugin/text/waiting.hpp"

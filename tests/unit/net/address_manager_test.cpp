@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "plugin/setup/manager_plan.hpp"
+#include "plugin/status/facts/manager_survey.hpp"
 
 namespace diskhb::net::address_manager_tests {
 namespace {

@@ -11,25 +11,9 @@
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/net/address_manager.hpp"
 #include "plugin/net/ports.hpp"
+#include "plugin/plan/manager_facts.hpp"
 
 namespace diskhb::cli {
-
-struct fleeting_interface {
-    std::string name;
-    net::address_remover remover;
-    std::string obstacle{};  // why a drop-in would do harm now, with the remedy; usually empty
-
-    const char* manager() const;
-    std::string drop_in() const;  // its path
-};
-
-struct manager_facts {
-    std::vector<fleeting_interface> fleeting;
-    std::vector<std::string> drop_ins;      // those of diskhb in /etc
-    std::string of_network_manager{};       // the content of that one
-    bool may_reload_networkd = true;        // that would remove no route or rule
-    std::vector<std::string> to_release{};  // interfaces that it keeps, and must not
-};
 
 // The part of NetworkManager's drop-in for one interface.
 std::string keeping_section(const std::string& interface);

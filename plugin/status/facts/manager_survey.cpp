@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/plan/manager_survey.hpp"
+#include "plugin/status/facts/manager_survey.hpp"
 
 #include <fmt/format.h>
 
@@ -13,9 +13,6 @@
 
 namespace diskhb::cli {
 namespace {
-
-constexpr const char* networkd_folder = "/etc/systemd/network";
-constexpr const char* drop_in_name = "99-diskhb.conf";
 
 // A reload makes systemd-networkd begin its leases anew, and remove the routes and rules of others.
 // Those of the kernel (2) and of its own files (4) stay, and diskhbd puts its own back.
@@ -69,16 +66,6 @@ std::vector<std::string> present_drop_ins() {
 }
 
 }  // namespace
-
-const char* fleeting_interface::manager() const {
-    return remover.kind == net::manager_kind::networkd ? "systemd-networkd" : "NetworkManager";
-}
-
-std::string fleeting_interface::drop_in() const {
-    return remover.kind == net::manager_kind::networkd
-               ? fmt::format("{}/{}.d/{}", networkd_folder, remover.network_file, drop_in_name)
-               : fmt::format("/etc/NetworkManager/conf.d/{}", drop_in_name);
-}
 
 std::string keeping_section(const std::string& interface) {
     return fmt::format("[device-diskhb-{0}]\nmatch-device=interface-name:{0}\nignore-carrier=yes\n",
