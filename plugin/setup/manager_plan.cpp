@@ -36,7 +36,7 @@ void describe_managers(const manager_facts& facts, setup_plan& plan) {
 std::vector<setup_action> keep_addresses(const manager_facts& facts) {
     std::map<std::string, std::string> files;
     std::set<net::manager_kind> kinds;
-    for (const std::string& name : facts.to_release) {
+    for (const auto& [name, need] : facts.to_release) {
         kinds.insert(net::manager_kind::network_manager);
         auto& text = files.try_emplace(fleeting_interface().drop_in(), facts.of_network_manager)
                          .first->second;
@@ -68,8 +68,9 @@ std::vector<setup_action> keep_addresses(const manager_facts& facts) {
     return actions;
 }
 
-// Once its drop-in is gone, the next reload of systemd-networkd removes each virtual IP. So that
-// file goes to /run, where it lasts until the next boot.
+// Once its drop-in is gone, the next reload of systemd-networkd removes each virtual IP, and
+// Pacemaker may start one here at any moment. So that file goes to /run, where it lasts until the
+// next boot.
 std::vector<setup_action> remove_drop_ins(const manager_facts& facts) {
     std::vector<setup_action> actions;
     for (const std::filesystem::path path : facts.drop_ins) {

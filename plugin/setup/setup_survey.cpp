@@ -102,7 +102,6 @@ void survey_network(plan_facts& input) {
         }
     }
     input.host.firewall = daemon::read_firewall();
-    input.host.managers = survey_managers(input.config, input.conf);
 }
 
 void survey_services(plan_facts& input) {
@@ -233,6 +232,7 @@ plan_facts survey_for_plan(const setup_wish& wish) {
     }
     survey_network(input);
     survey_services(input);
+    input.host.managers = survey_managers(input.config, input.conf, input.pacemaker.cib);
     if (!push_actions(input).empty()) {
         survey_overwritten(input);
     }

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <boost/algorithm/string/case_conv.hpp>
+#include <cstdlib>
 #include <set>
 
 #include "plugin/pacemaker/cib/pacemaker_nodes.hpp"
@@ -75,6 +76,23 @@ std::string property_against_stonith(const std::string& cib) {
 
 std::vector<std::string> fence_agents_in(const std::string& cib) {
     return model::xml_node(cib).values("//resources//*[@class='stonith']/@type");
+}
+
+bool has_fencing(const std::string& cib) {
+    const auto watchdog = model::fencing_property(model::xml_node(cib), "watchdog-timeout", true);
+    return property_against_stonith(cib).empty() &&
+           (!fence_agents_in(cib).empty() || std::atoi(watchdog.second.c_str()) != 0);
+}
+
+bool may_run_without_quorum(const std::string& cib) {
+    const model::xml_node root(cib);
+    return model::ignores_quorum(root) ||
+           root.has(
+               "//crm_config//nvpair[@name='no-quorum-policy']"
+               "[translate(@value,'FREZ','frez')='freeze']") ||
+           root.has(
+               "//*[meta_attributes/nvpair[@name='requires'][@value='nothing']]"
+               "[not(descendant-or-self::primitive[@provider='diskhb' or @class='stonith'])]");
 }
 
 }  // namespace diskhb::cli

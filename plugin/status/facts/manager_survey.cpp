@@ -8,7 +8,7 @@
 
 #include "base/content_of.hpp"
 #include "plugin/host/programs.hpp"
-#include "plugin/net/network_use.hpp"
+#include "plugin/pacemaker/findings/cib.hpp"
 #include "plugin/status/facts/network_users.hpp"
 #include "plugin/traffic/keys/route_config.hpp"
 
@@ -46,17 +46,19 @@ bool may_reload_networkd() {
                                });
 }
 
-// Routes that stay without a carrier would keep traffic from the other interface.
-bool has_stand_in(const net::attached_network& network,
-                  const std::vector<net::attached_network>& all) {
-    return std::ranges::any_of(all, [&](const net::attached_network& other) {
-        return other.link.index != network.link.index &&
-               std::ranges::any_of(other.routes, [&](const net::prefix_route& route) {
-                   return !route.destination.address.is_link_local() &&
-                          std::ranges::count(network.routes, route.destination,
-                                             &net::prefix_route::destination) != 0;
-               });
-    });
+// What the loss of the addresses brings about.
+const char* gain_of(net::loss_need need) {
+    switch (need) {
+        case net::loss_need::frees_routes:
+            return "lets another interface take its routes over";
+        case net::loss_need::moves_address:
+            return "makes Pacemaker move a virtual IP away from it";
+        case net::loss_need::ends_service:
+            return "keeps a service from running on two nodes while the cluster has no fencing";
+        case net::loss_need::none:
+            break;
+    }
+    return "";
 }
 
 std::vector<std::string> present_drop_ins() {
@@ -86,20 +88,15 @@ std::string keeping_section(const std::string& interface) {
                        interface);
 }
 
-bool fails_with_corosync(const net::host_ports& host, int index,
-                         const std::vector<net::ip_address>& of_corosync) {
-    const auto stack = host.stack_of(index);
-    const auto shares_nic = [&](int other) {
-        return std::ranges::any_of(host.stack_of(other),
-                                   [&](int each) { return stack.contains(each); });
-    };
-    return !of_corosync.empty() && std::ranges::all_of(of_corosync, [&](const auto& address) {
-        const auto holders = host.with_address(address);
-        return !holders.empty() && std::ranges::all_of(holders, shares_nic);
-    });
+// Without Pacemaker, no other node starts a service. A cluster that has no fence device yet may
+// as well turn fencing off.
+net::cluster_guards guards_in(const corosync::corosync_conf& conf, const std::string& cib) {
+    return {conf.nodes.size(), cib.empty() || has_fencing(cib),
+            conf.find("quorum.provider") && !may_run_without_quorum(cib)};
 }
 
-manager_facts survey_managers(const host_config& config, const corosync::corosync_conf& conf) {
+manager_facts survey_managers(const host_config& config, const corosync::corosync_conf& conf,
+                              const std::string& cib) {
     net::netlink kernel;
     kernel.limit_waiting(std::chrono::seconds(2), std::chrono::seconds(4));
     std::set<std::string> of_rings;
@@ -107,30 +104,26 @@ manager_facts survey_managers(const host_config& config, const corosync::corosyn
         of_rings.insert({ring.interface, ringd::route_interface_of(ring.interface)});
     }
     const auto host = net::read_host_network(kernel, of_rings).value_or(net::host_network());
-    const auto networks = net::networks_of(host, {}, {});
+    const net::cluster_node node{host, net::networks_of(host, {}, {}),
+                                 addresses_on_network(conf, config.links()), guards_in(conf, cib)};
     manager_facts facts{{}, present_drop_ins(), content_of(fleeting_interface().drop_in())};
     if (!host.losing_addresses.empty() || !facts.drop_ins.empty()) {
         facts.may_reload_networkd = may_reload_networkd();
     }
-    const auto of_corosync = addresses_on_network(conf, config.links());
-    for (const net::attached_network& each : networks) {
-        // NetworkManager removes a virtual IP too. While Corosync goes on, only that moves it, and
-        // a switch may not let the relay carry it.
-        const bool needs_loss = !fails_with_corosync(host, each.link.index, of_corosync);
-        if (needs_loss &&
+    for (const net::attached_network& each : node.networks) {
+        if (const auto need = net::need_of_loss(net::manager_kind::network_manager, each, node);
+            need != net::loss_need::none &&
             facts.of_network_manager.find(keeping_section(each.link.name)) != std::string::npos) {
-            facts.to_release.push_back(each.link.name);
+            facts.to_release[each.link.name] = need;
         }
         const auto remover = net::address_remover_of(each.link);
         if (!each.loses_addresses || !remover || each.link.name == "lo") {
             continue;
         }
         auto& found = facts.fleeting.emplace_back(fleeting_interface{each.link.name, *remover});
-        if (has_stand_in(each, networks)) {
-            found.obstacle = "that is left so, since another interface then takes its routes over";
-        } else if (remover->kind == net::manager_kind::network_manager && needs_loss) {
-            found.obstacle =
-                "that is left so, since Pacemaker then moves a virtual IP away from it";
+        if (const auto need = net::need_of_loss(remover->kind, each, node);
+            need != net::loss_need::none) {
+            found.obstacle = fmt::format("that is left so, since it {}", gain_of(need));
         } else if (remover->kind == net::manager_kind::networkd && !facts.may_reload_networkd) {
             found.obstacle =
                 "a reload would remove leases, routes or rules of this node; run diskhb setup "
@@ -151,11 +144,11 @@ std::vector<finding> manager_findings(const manager_facts& facts) {
                          each.manager(), each.name),
              can_mend ? "run diskhb setup --apply" : each.obstacle, "network"});
     }
-    for (const std::string& name : facts.to_release) {
+    for (const auto& [name, need] : facts.to_release) {
         found.push_back({finding::severity::advice,
                          fmt::format("NetworkManager keeps the addresses of {} without a carrier, "
-                                     "so a virtual IP would not move away from it",
-                                     name),
+                                     "although only their loss {}",
+                                     name, gain_of(need)),
                          "run diskhb setup --apply", "network"});
     }
     return found;

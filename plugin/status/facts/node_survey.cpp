@@ -382,7 +382,7 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
         check_relay(config, input.links.value_or(corosync::link_report()), input.of_host);
     }
     if (!is_watch && !config.rings.empty()) {
-        std::ranges::move(manager_findings(survey_managers(config, input.conf)),
+        std::ranges::move(manager_findings(survey_managers(config, input.conf, stored_cib())),
                           std::back_inserter(input.of_host));
     }
     look_at_firewall(config, firewall, input);

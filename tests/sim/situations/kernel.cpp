@@ -113,6 +113,9 @@ void kernel::add_mesh(unsigned network, net::host_network& found) const {
         const int index = address_plan::first_cable + static_cast<int>(other);
         found.links.push_back(link_named("to" + name_of(other), index, has_cable_to(other, network),
                                          "", plan_.mac_of(node_, networks_most + other)));
+        if (wires_.loses_addresses(network)) {
+            found.losing_addresses.insert(index);
+        }
         if (wires_.has_address(node_, network)) {
             add_address(found, index, plan_.of(node_, network), plan_.prefix_bits());
             add_address(found, index, plan_.second_of(node_, network), plan_.prefix_bits());

@@ -2,6 +2,7 @@
 #include "set_up.hpp"
 
 #include "knet.hpp"
+#include "plugin/net/address_keeping.hpp"
 
 namespace diskhb::situations {
 
@@ -67,6 +68,32 @@ std::vector<ringd::daemon_config> set_up(const line& the, const address_plan& pl
                                         1, [](const std::string&) { return false; }}));
     }
     return all;
+}
+
+unsigned networks_to_keep(const line& the, const address_plan& plan, const kernel& first) {
+    const auto host = first.tables();
+    net::cluster_node node{host,
+                           net::networks_of(host, {}, {}),
+                           {},
+                           {.nodes = the.nodes,
+                            .has_fencing = the.stonith != stonith_kind::off,
+                            .stops_without_quorum = true}};
+    for (const unsigned link : the.links) {
+        node.of_corosync.push_back(plan.of(0, link));
+    }
+    const auto manager =
+        the.removes_virtual_ip ? net::manager_kind::network_manager : net::manager_kind::networkd;
+    unsigned kept = 0;
+    for (unsigned network = 0; network < the.networks.size(); ++network) {
+        const auto holders = host.with_address(plan.of(0, network));
+        for (const net::attached_network& each : node.networks) {
+            if (holders.contains(each.link.index) &&
+                net::need_of_loss(manager, each, node) == net::loss_need::none) {
+                kept |= 1U << network;
+            }
+        }
+    }
+    return kept;
 }
 
 }  // namespace diskhb::situations

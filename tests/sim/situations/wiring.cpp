@@ -168,12 +168,7 @@ void wiring::apply_to_switch(const fault& one, switch_ports& ports) const {
 }
 
 bool wiring::loses_addresses(unsigned network) const {
-    const line& the = at_.the;
-    const bool takes_corosync =
-        the.nics == nics_kind::trunk ||
-        (the.links.size() == 1 && the.links.front() == network && !is_mesh(network));
-    const bool has_drop_in = at_.has_diskhb && (!the.removes_virtual_ip || takes_corosync);
-    return the.addresses_last && !has_drop_in;
+    return at_.the.addresses_last && !has(with_drop_in_, network);
 }
 
 void wiring::follow_addresses() {

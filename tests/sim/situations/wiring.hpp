@@ -37,6 +37,8 @@ class wiring {
     static time repair_of(const fault& one, const line& the);
     // Call at each tick.
     void step();
+    // `networks`: a bit for each on which the manager is to keep the addresses.
+    void add_drop_ins(unsigned networks) { with_drop_in_ = networks; }
 
     bool has_carrier(unsigned who, unsigned network) const { return ports_[network][who].is_lit; }
     // With the carrier: the set-up has left the network manager as it was.
@@ -90,6 +92,7 @@ class wiring {
     std::vector<fault> faults_;
     std::optional<unsigned> mesh_, routed_, guests_;
     std::array<switch_ports, networks_most> ports_{};
+    unsigned with_drop_in_ = 0;
     by_node<unsigned> addressed_{};  // a bit for each network
     by_node<unsigned> address_losses_{};
     by_node<std::array<time, networks_most>> lit_at_{};

@@ -86,6 +86,7 @@ world::world(const line& the, bool has_diskhb, time begin)
     wires_.step();
     if (has_diskhb) {
         configs_ = set_up(the, plan_);
+        wires_.add_drop_ins(networks_to_keep(the, plan_, {at_, wires_, services_, 0}));
     }
     for (unsigned node = 0; node < the.nodes; ++node) {
         start_daemon(node, begin);

@@ -71,12 +71,15 @@ TEST(manager_plan, leaves_an_interface_alone_that_a_drop_in_would_harm) {
 TEST(manager_plan, releases_an_interface_that_is_no_longer_to_be_kept) {
     cli::manager_facts facts;
     facts.of_network_manager = cli::keeping_section("eth0") + cli::keeping_section("eth1");
-    facts.to_release = {"eth0"};
+    facts.to_release = {{"eth0", loss_need::ends_service}};
     const auto actions = cli::keep_addresses(facts);
     ASSERT_EQ(actions.size(), 2U);
     EXPECT_EQ(actions[0].content, cli::keeping_section("eth1"));
     EXPECT_THAT(actions[1].command, testing::Contains("reload"));
-    EXPECT_EQ(cli::manager_findings(facts).size(), 1U);
+    const auto found = cli::manager_findings(facts);
+    ASSERT_EQ(found.size(), 1U);
+    EXPECT_THAT(found[0].line(),
+                testing::ContainsRegex("eth0.*no fencing; run diskhb setup --apply"));
 }
 
 TEST(manager_survey, tells_a_nic_that_corosync_outlives) {
@@ -92,11 +95,57 @@ TEST(manager_survey, tells_a_nic_that_corosync_outlives) {
         link.parent = index > 2 ? 1 : 0;
         host.addresses.push_back({index, "", address_on(index), 24});
     }
-    EXPECT_TRUE(cli::fails_with_corosync(host, 1, {address_on(1)}));
-    EXPECT_TRUE(cli::fails_with_corosync(host, 4, {address_on(3)}));
-    EXPECT_FALSE(cli::fails_with_corosync(host, 2, {address_on(1)}));
-    EXPECT_FALSE(cli::fails_with_corosync(host, 2, {address_on(1), address_on(2)}));
-    EXPECT_FALSE(cli::fails_with_corosync(host, 1, {}));
+    EXPECT_TRUE(fails_with_corosync(host, 1, {address_on(1)}));
+    EXPECT_TRUE(fails_with_corosync(host, 4, {address_on(3)}));
+    EXPECT_FALSE(fails_with_corosync(host, 2, {address_on(1)}));
+    EXPECT_FALSE(fails_with_corosync(host, 2, {address_on(1), address_on(2)}));
+    EXPECT_FALSE(fails_with_corosync(host, 1, {}));
+}
+
+// For a node with one NIC. `resources` and `properties` are parts of the CIB.
+loss_need need_with(manager_kind manager, std::size_t nodes,
+                    const std::map<std::string, std::string>& properties,
+                    const std::string& resources = "") {
+    std::string cib = "<cib><configuration><crm_config><cluster_property_set>";
+    for (const auto& [name, value] : properties) {
+        cib += "<nvpair name='" + name + "' value='" + value + "'/>";
+    }
+    cib += "</cluster_property_set></crm_config><resources>" + resources +
+           "</resources></configuration></cib>";
+    auto conf = corosync::parse_corosync_conf(
+        "totem {\nversion: 2\ncluster_name: a\n}\nnodelist {\nnode {\nnodeid: 1\nring0_addr: "
+        "10.0.0.1\n}\n}\n"
+        "quorum {\nprovider: corosync_votequorum\n}\n",
+        "corosync.conf");
+    conf.nodes.resize(nodes);
+    const ip_address own{ip_family::v4, {10, 0, 0, 1}};
+    cluster_node node{{}, {}, {own}, cli::guards_in(conf, cib)};
+    node.ports.links.emplace_back().index = 1;
+    node.ports.addresses.push_back({1, "", own, 24});
+    return need_of_loss(manager, {node.ports.links.front()}, node);
+}
+
+TEST(manager_survey, leaves_the_manager_alone_where_a_cut_node_would_go_on_unfenced) {
+    using enum loss_need;
+    constexpr auto manager = manager_kind::network_manager;
+    const std::string device = "<primitive class='stonith' type='fence_ipmilan'/>";
+    const std::pair<std::string, std::string> off{"stonith-enabled", "false"};
+    EXPECT_EQ(need_with(manager, 2, {}, device), none);
+    EXPECT_EQ(need_with(manager, 2, {{"stonith-watchdog-timeout", "10s"}}), none);
+    EXPECT_EQ(need_with(manager, 2, {{"stonith-watchdog-timeout", "0"}}), ends_service);
+    EXPECT_EQ(need_with(manager, 2, {off}, device), ends_service);
+    EXPECT_EQ(need_with(manager, 2, {{"fencing-enabled", "no"}}, device), ends_service);
+    EXPECT_EQ(need_with(manager_kind::networkd, 2, {off}), none);
+
+    EXPECT_EQ(need_with(manager, 3, {off}), none);
+    for (const char* const policy : {"ignore", "Freeze"}) {
+        EXPECT_EQ(need_with(manager, 3, {off, {"no-quorum-policy", policy}}), ends_service);
+        EXPECT_EQ(need_with(manager, 3, {{"no-quorum-policy", policy}}, device), none);
+    }
+    const std::string needs_nothing =
+        "><meta_attributes><nvpair name='requires' value='nothing'/></meta_attributes></primitive>";
+    EXPECT_EQ(need_with(manager, 3, {off}, "<primitive" + needs_nothing), ends_service);
+    EXPECT_EQ(need_with(manager, 3, {off}, "<primitive provider='diskhb'" + needs_nothing), none);
 }
 
 }  // namespace
