@@ -82,10 +82,8 @@ class report_collector {
         }
         parts_.push_back(settings);
         for (auto& part : parts_) {
-            // The CIB has lost its values already, and cut lines would be no XML.
-            if (part.name != "cib.xml") {
-                part.text = secrets_.apply(part.text.value_or(""));
-            }
+            const auto text = part.text.value_or("");
+            part.text = part.name == "cib.xml" ? secrets_.apply_to_cib(text) : secrets_.apply(text);
             part.problem = secrets_.apply(part.problem);
         }
         // The filter would damage them, and they hold no text of the user.
@@ -168,13 +166,8 @@ class report_collector {
         plan_journal("journal.log", 20000, {"--unit=diskhb*", "--unit=corosync"});
         // Not Pacemaker's own file, which has each change of the CIB with its passwords.
         plan_journal("pacemaker.log", 20000, {"--unit=pacemaker", "--unit=sbd"});
-        // No name tells which parameter or property is secret.
-        plan(
-            "cib.xml",
-            {"sh", "-c", "cibadmin --query --scope configuration 2>&1 | sed -E \"$0\"",
-             R"sed(/ name="(cluster|dc|fencing|have|maintenance|no-quorum|node-health|stonith)-[a-z-]+"/b
-/<expression | name="(target-role|is-managed|resource-stickiness|standby)"/b
-s/ value="[^"]*"/ value="(removed)"/)sed"});
+        // A cluster without Pacemaker has a complete report too.
+        plan("cib.xml", {"sh", "-c", "cibadmin --query --scope configuration 2>/dev/null || true"});
         plan_journal("kernel.log", 2000, {"_TRANSPORT=kernel"});
     }
 

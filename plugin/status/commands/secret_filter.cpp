@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/status/commands/secret_filter.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cctype>
+#include <sstream>
+
+#include "plugin/pacemaker/cib/xml.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -10,6 +15,14 @@ namespace {
 constexpr auto no_secret = std::string_view::npos;
 constexpr std::string_view between_words = " \t\r\n,\"'\\[]";
 constexpr const char* removal_mark = " (removed)";
+
+// No part of a name tells that a value is public, since anybody can define cluster-password.
+constexpr const char* public_names =
+    " cluster-infrastructure cluster-name cluster-recheck-interval dc-deadtime dc-version "
+    "fencing-action fencing-enabled fencing-timeout fencing-watchdog-timeout have-watchdog "
+    "is-managed maintenance maintenance-mode no-quorum-policy node-health-strategy "
+    "priority-fencing-delay requires resource-stickiness standby stonith-action stonith-enabled "
+    "stonith-max-attempts stonith-timeout stonith-watchdog-timeout target-role ";
 
 // Removes the first word from the text, and returns it.
 std::string_view take_word(std::string_view& text) {
@@ -74,6 +87,24 @@ std::string secret_filter::apply(std::string_view text) const {
         clean += secret == no_secret ? "" : removal_mark;
         clean += text.substr(at + line.size(), 1);
         at += line.size() + 1;
+    }
+    return clean;
+}
+
+std::string secret_filter::apply_to_cib(const std::string& cib) const {
+    // A rule may compare with a secret, unless the attribute is Pacemaker's own or ours.
+    std::istringstream rest(model::xml_node(cib).text_without(fmt::format(
+        "//*[not(self::nvpair[contains('{}',concat(' ',@name,' '))] or "
+        "self::expression[starts-with(@attribute,'#') or starts-with(@attribute,'diskhb-') or "
+        "@attribute='pingd'])]/@value"
+        "|//@description|//@options|//@run-command"
+        "|//comment()|//processing-instruction()|//text()[normalize-space()]",
+        public_names)));
+    // A line that is cut would be no XML, so each attribute is filtered by itself.
+    std::string clean;
+    bool is_value = false;
+    for (std::string part; std::getline(rest, part, '"'); is_value = !is_value) {
+        clean += is_value ? fmt::format("\"{}\"", apply(part)) : part;
     }
     return clean;
 }

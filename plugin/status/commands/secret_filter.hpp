@@ -17,6 +17,9 @@ class secret_filter {
     // Cuts each line at the value of a key, a password or a heuristic of corosync.conf, and at the
     // arguments of a command from add_command().
     std::string apply(std::string_view text) const;
+    // Pacemaker's configuration without its free text, and with only those values that say how the
+    // cluster reacts. Empty if it is no XML.
+    std::string apply_to_cib(const std::string& cib) const;
 
   private:
     std::size_t find_arguments(std::string_view line) const;

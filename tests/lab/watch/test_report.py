@@ -29,6 +29,11 @@ sed -i 's/^totem {{/&\\n    # was {secret}\\n    key: {secret}/' /etc/corosync/c
 corosync-cmapctl -s quorum.device.heuristics.exec_web str '/bin/true {secret}'
 printf '%s\\n' '# {secret}' '[quorum.heuristics]' 'mode = "sync"' 'commands.web = "/bin/true -u {secret}"' >>/etc/diskhb/diskhb.toml
 """
+CIB = f"""<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config>
+<cluster_property_set id="a"><nvpair id="b" name="stonith-enabled" value="false"/><nvpair id="c" name="cluster-password" value="{SECRET}"/>
+</cluster_property_set></crm_config><nodes/><resources><primitive id="web" class="ocf" provider="pacemaker" type="Dummy"/></resources>
+<constraints><rsc_location id="d" rsc="web"><rule id="e" score="1"><expression id="f" attribute="pin" operation="eq" value="{SECRET}"/>
+</rule></rsc_location></constraints></configuration><status/></cib>"""
 
 
 def prepare(lab):
@@ -53,10 +58,10 @@ def files_in(node, archive):
                 for each in bundle if each.isfile()}
 
 
-def collect(lab, report, is_complete, timeout_s):
+def collect(lab, report, is_complete, timeout_s, *variables):
     node = lab.nodes[0]
     began = time.monotonic()
-    done = node.run([lab.binary("bin/diskhb"), "report", "--json", "-o", "/run/report.tar.gz", "--timeout", timeout_s],
+    done = node.run(["env", *variables, lab.binary("bin/diskhb"), "report", "--json", "-o", "/run/report.tar.gz", "--timeout", timeout_s],
                     check=False, timeout_s=timeout_s + 20)
     report.measured("took [s]", f"{time.monotonic() - began:.1f}")
     files = files_in(node, "/run/report.tar.gz")
@@ -64,6 +69,7 @@ def collect(lab, report, is_complete, timeout_s):
                  f"exit code {done.returncode}: {files['summary.txt']}")
     leaks = [name for name, text in files.items() if SECRET in text]
     report.check(not leaks, f"the secret is in {leaks}")
+    report.check(os.stat(node.holder.path("/run/report.tar.gz")).st_mode & 0o777 == 0o600, "others may read the archive")
     return files
 
 
@@ -84,7 +90,15 @@ def healthy(lab, report):
         wait_until(lambda: "==== diskhb.toml" in node.run(["journalctl", "-t", "diskhb-report"]).stdout, 10, "the journal")
         report.check("====" not in node.run(["journalctl", "-p", "info"]).stdout, "the copy floods the journal")
         holds(report, files, "summary.txt", f"{node.name} says: " + files[f"{node.name}/status.txt"].splitlines()[0])
-    report.check(os.stat(lab.nodes[0].holder.path("/run/report.tar.gz")).st_mode & 0o777 == 0o600, "others may read the archive")
+
+
+def with_cib(lab, report):
+    report.step("a CIB with secrets, and an archive that replaces a public file")
+    node = lab.nodes[0]
+    node.run(["sh", "-ec", 'echo "$0" >/run/cib.xml; chmod 644 /run/report.tar.gz', CIB])
+    files = collect(lab, report, True, 30, "CIB_file=/run/cib.xml")
+    for text in ('name="stonith-enabled" value="false"', 'name="cluster-password"/>', 'attribute="pin"'):
+        holds(report, files, "n1/cib.xml", text)
 
 
 def without_names(lab, report):
@@ -135,6 +149,7 @@ def broken(lab, report):
 def reports(lab, report):
     prepare(lab)
     healthy(lab, report)
+    with_cib(lab, report)
     without_names(lab, report)
     other_tools(lab, report)
     broken(lab, report)

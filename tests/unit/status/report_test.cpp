@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "plugin/host/programs.hpp"
+#include "plugin/pacemaker/cib/xml.hpp"
 #include "plugin/status/commands/report_archive.hpp"
 #include "plugin/status/commands/saved_decisions.hpp"
 #include "plugin/status/commands/secret_filter.hpp"
@@ -31,6 +32,27 @@ TEST(secret_filter, removes_the_arguments_of_commands_however_they_are_quoted) {
     EXPECT_EQ(secrets.apply("web: /bin/curl -u me:tiger\n"), "web: /bin/curl (removed)\n");
     EXPECT_EQ(secrets.apply("['/bin/curl', '-u', 'me:tiger']"), "['/bin/curl (removed)");
     EXPECT_EQ(secrets.apply("/bin/curl has failed"), "/bin/curl has failed");
+}
+
+TEST(secret_filter, leaves_of_the_cib_only_what_says_how_the_cluster_reacts) {
+    const auto clean = secret_filter().apply_to_cib(R"(<configuration>
+      <!-- tiger --><?note tiger?>
+      <nvpair name="stonith-enabled" value="false"/><nvpair id="a-passwd" name="passwd" value="tiger"/>
+      <nvpair name="cluster-password" value='"tiger"'/><nvpair name="stonith-pin" value="tiger"/>
+      <nvpair name="cluster-name" value="secret=tiger"/>
+      <primitive id="db" description="log in with tiger">tiger</primitive>
+      <expression attribute="pin" operation="eq" value="tiger"/>
+      <expression attribute="#uname" operation="eq" value="n1"/>
+      <docker image="web" options="-e PIN=tiger" run-command="/bin/web tiger"/>
+      <recipient value="https://me:tiger@host"/><alert path="/bin/mail --password=tiger"/>
+    </configuration>)");
+    EXPECT_EQ(clean.find("tiger"), std::string::npos) << clean;
+    const model::xml_node left(clean);
+    EXPECT_EQ(left.values("//@value"),
+              (std::vector<std::string>{"false", "secret= (removed)", "n1"}));
+    EXPECT_TRUE(left.has("nvpair[@id='a-passwd'][@name='passwd']"));
+    EXPECT_EQ(secret_filter().apply_to_cib(R"(<configuration><nvpair name="a" value="tiger"/>)"),
+              "");
 }
 
 TEST(report_archive, keeps_the_names_from_another_node_inside_its_folder) {
