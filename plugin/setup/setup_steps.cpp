@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "plugin/daemon/maintenance.hpp"
+#include "plugin/history/record_file.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/state_file.hpp"
 #include "plugin/host/units.hpp"
@@ -61,13 +62,17 @@ std::vector<setup_action> clean_node(const plan_facts& input) {
     std::ranges::move(network_cleanup(input, input.host.interfaces), std::back_inserter(actions));
     actions.push_back({{"rm", "-f", daemon::maintenance_path, input.conf.path + with_suffix,
                         input.conf.path + before_suffix}});
-    // What diskhbd has learnt about this cluster does not hold for the next.
-    actions.push_back({{"rm", "-f", std::string(state_folder) + "/manager"}});
-    for (const unsigned link : input.config.links()) {
-        actions.back().command.push_back(daemon::seal_record_path(link));
-    }
+    // What the daemons and the drill have learnt about this cluster does not hold for the next. The
+    // record of outages, with the folder of its decisions, cannot be made again.
+    actions.push_back({{"find", state_folder, "-maxdepth", "1", "-type", "f", "-not", "-name",
+                        std::string(record_file_name) + "*", "-delete"},
+                       true});
+    actions.push_back(
+        {{"find", "/run/diskhb", "/run/diskhb-maintenance.lock", "-not", "-type", "s", "-delete"},
+         true});
     actions.push_back(retire_plan(input));
-    // Otherwise a later set-up would seal with it, although the authkey may have been revoked.
+    // Otherwise a later set-up would seal with it, although the authkey may have been revoked. It
+    // is kept, since nothing else may open the volume.
     if (const auto& key = input.config.key.file; input.seal.has_key) {
         actions.push_back({{"chmod", "600", key}});
         actions.push_back({{"mv", "--backup=numbered", key, key + removed_suffix}});

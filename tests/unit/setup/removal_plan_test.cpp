@@ -92,9 +92,10 @@ TEST_F(removal_test, ends_the_unit_and_a_standby_of_0_6_0_but_not_the_standby_of
                                        "end-attributes\nsystemctl disable --now"));
 }
 
-TEST_F(removal_test, deletes_the_records_of_manager_and_seal) {
-    EXPECT_THAT(actions_of(plan_for(input)),
-                HasSubstr("rm -f /var/lib/diskhb/manager /var/lib/diskhb/sealed-link-1\n"));
+TEST_F(removal_test, deletes_all_state_but_the_record_of_outages) {
+    EXPECT_THAT(
+        actions_of(plan_for(input)),
+        testing::ContainsRegex("find /var/lib/diskhb [^\n]* -not -name '?history[*]'? -delete"));
 }
 
 TEST_F(removal_test, bars_minorities_before_any_file_loses_the_device) {
