@@ -3,10 +3,11 @@
 // that stop it. Plain values.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
-#include "plugin/net/address_manager.hpp"
+#include "plugin/net/address_keeping.hpp"
 
 namespace diskhb::cli {
 
@@ -24,10 +25,10 @@ struct fleeting_interface {
 
 struct manager_facts {
     std::vector<fleeting_interface> fleeting;
-    std::vector<std::string> drop_ins;      // those of diskhb in /etc
-    std::string of_network_manager{};       // the content of that one
-    bool may_reload_networkd = true;        // that would remove no route or rule
-    std::vector<std::string> to_release{};  // interfaces that it keeps, and must not
+    std::vector<std::string> drop_ins;                   // those of diskhb in /etc
+    std::string of_network_manager{};                    // the content of that one
+    bool may_reload_networkd = true;                     // that would remove no route or rule
+    std::map<std::string, net::loss_need> to_release{};  // interfaces that it keeps, and must not
 };
 
 }  // namespace diskhb::cli

@@ -9,8 +9,6 @@
 #include "plugin/config/host_config.hpp"
 #include "plugin/control/finding.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
-#include "plugin/net/address_manager.hpp"
-#include "plugin/net/ports.hpp"
 #include "plugin/plan/manager_facts.hpp"
 
 namespace diskhb::cli {
@@ -18,11 +16,11 @@ namespace diskhb::cli {
 // The part of NetworkManager's drop-in for one interface.
 std::string keeping_section(const std::string& interface);
 
-// Whether the loss of this interface's carrier takes all of Corosync's addresses with it.
-bool fails_with_corosync(const net::host_ports& host, int index,
-                         const std::vector<net::ip_address>& of_corosync);
+// `cib` is empty without Pacemaker. A pure function.
+net::cluster_guards guards_in(const corosync::corosync_conf& conf, const std::string& cib);
 
-manager_facts survey_managers(const host_config& config, const corosync::corosync_conf& conf);
+manager_facts survey_managers(const host_config& config, const corosync::corosync_conf& conf,
+                              const std::string& cib);
 
 std::vector<finding> manager_findings(const manager_facts& facts);
 
