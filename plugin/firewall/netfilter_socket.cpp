@@ -6,8 +6,9 @@
 #include <linux/netfilter/nfnetlink.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
+
+#include "plugin/net/netlink_reply.hpp"
 
 namespace diskhb::ringd {
 
@@ -46,28 +47,15 @@ int netfilter_socket::transact(std::vector<request> changes) {
 }
 
 int netfilter_socket::count_replies(const std::function<void(const nlmsghdr&)>& on_entry) {
-    alignas(nlmsghdr) std::array<char, 32768> buffer{};
     int count = 0;
-    auto take = [&](const nlmsghdr& entry) {
+    const int error = net::read_queued_reply(*socket_, [&](const nlmsghdr& entry) {
         ++count;
         on_entry(entry);
-    };
-    const mnl_cb_t add_one = [](const nlmsghdr* entry, void* handler) {
-        (*static_cast<decltype(take)*>(handler))(*entry);
-        return MNL_CB_OK;
-    };
-    int state = MNL_CB_OK;
-    while (state == MNL_CB_OK) {
-        const ssize_t size = mnl_socket_recvfrom(socket_.get(), buffer.data(), buffer.size());
-        state = size < 0 ? MNL_CB_ERROR
-                         : mnl_cb_run(buffer.data(), static_cast<std::size_t>(size), 0, 0, add_one,
-                                      &take);
-    }
-    if (state == MNL_CB_ERROR) {
-        count = -errno;
+    });
+    if (error != 0) {
         socket_.reset();  // the rest of this reply must not be taken for the next one
     }
-    return count;
+    return error != 0 ? -error : count;
 }
 
 int netfilter_socket::fd() const noexcept {

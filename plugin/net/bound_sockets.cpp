@@ -8,59 +8,58 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include <cerrno>
 #include <cstring>
 #include <memory>
 #include <vector>
 
 #include "plugin/net/ip_address.hpp"
+#include "plugin/net/netlink_reply.hpp"
 
 namespace diskhb::net {
-namespace {
 
-int take_bound_server(const nlmsghdr* message, void* found) {
-    // DHCP, NTP, DHCPv6, mDNS and LLMNR.
-    static const std::set<unsigned> of_the_link{67, 68, 123, 546, 547, 5353, 5355};
-    inet_diag_msg one{};
-    if (mnl_nlmsg_get_payload_len(message) < sizeof one) {
-        return MNL_CB_OK;
-    }
-    std::memcpy(&one, mnl_nlmsg_get_payload(message), sizeof one);
-    const ip_address own = address_at(std::as_bytes(std::span(one.id.idiag_src)), 0,
-                                      one.idiag_family == AF_INET ? ip_family::v4 : ip_family::v6);
-    if (one.id.idiag_if != 0 && !own.is_link_local() && !own.is_multicast() &&
-        !of_the_link.contains(ntohs(one.id.idiag_sport))) {
-        static_cast<std::set<int>*>(found)->insert(static_cast<int>(one.id.idiag_if));
-    }
-    return MNL_CB_OK;
-}
-
-void dump_bound_servers(const inet_diag_req_v2& wanted, std::set<int>& found) {
-    const std::unique_ptr<mnl_socket, decltype(&mnl_socket_close)> kernel(
-        mnl_socket_open2(NETLINK_SOCK_DIAG, SOCK_CLOEXEC | SOCK_NONBLOCK), mnl_socket_close);
-    std::vector<char> buffer(32768);
+int dump_sockets(const inet_diag_req_v2& wanted, std::vector<inet_diag_msg>& found,
+                 std::span<const std::byte> filter) {
+    std::vector<char> buffer(MNL_NLMSG_HDRLEN + sizeof wanted + MNL_ATTR_HDRLEN +
+                             MNL_ALIGN(filter.size()));
     nlmsghdr* const request = mnl_nlmsg_put_header(buffer.data());
     request->nlmsg_type = SOCK_DIAG_BY_FAMILY;
     request->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
     std::memcpy(mnl_nlmsg_put_extra_header(request, sizeof wanted), &wanted, sizeof wanted);
+    if (!filter.empty()) {
+        mnl_attr_put(request, INET_DIAG_REQ_BYTECODE, filter.size(), filter.data());
+    }
+    const std::unique_ptr<mnl_socket, decltype(&mnl_socket_close)> kernel(
+        mnl_socket_open2(NETLINK_SOCK_DIAG, SOCK_CLOEXEC | SOCK_NONBLOCK), mnl_socket_close);
     if (!kernel || mnl_socket_sendto(kernel.get(), request, request->nlmsg_len) < 0) {
-        return;
+        return errno;
     }
-    for (int next = MNL_CB_OK; next == MNL_CB_OK;) {
-        const auto size = mnl_socket_recvfrom(kernel.get(), buffer.data(), buffer.size());
-        next = size <= 0 ? MNL_CB_STOP
-                         : mnl_cb_run(buffer.data(), static_cast<std::size_t>(size), 0, 0,
-                                      take_bound_server, &found);
-    }
+    return read_queued_reply(*kernel, [&](const nlmsghdr& answer) {
+        if (mnl_nlmsg_get_payload_len(&answer) >= sizeof(inet_diag_msg)) {
+            std::memcpy(&found.emplace_back(), mnl_nlmsg_get_payload(&answer),
+                        sizeof(inet_diag_msg));
+        }
+    });
 }
 
-}  // namespace
-
 std::set<int> interfaces_with_bound_servers() {
-    std::set<int> found;
+    std::vector<inet_diag_msg> servers;
     for (const std::uint8_t family : {std::uint8_t{AF_INET}, std::uint8_t{AF_INET6}}) {
-        dump_bound_servers({family, IPPROTO_TCP, 0, 0, 1U << TCP_LISTEN, {}}, found);
+        (void)dump_sockets({family, IPPROTO_TCP, 0, 0, 1U << TCP_LISTEN, {}}, servers);
         // A UDP socket without a peer has this state.
-        dump_bound_servers({family, IPPROTO_UDP, 0, 0, 1U << TCP_CLOSE, {}}, found);
+        (void)dump_sockets({family, IPPROTO_UDP, 0, 0, 1U << TCP_CLOSE, {}}, servers);
+    }
+    // DHCP, NTP, DHCPv6, mDNS and LLMNR.
+    static const std::set<unsigned> of_the_link{67, 68, 123, 546, 547, 5353, 5355};
+    std::set<int> found;
+    for (const inet_diag_msg& one : servers) {
+        const ip_address own =
+            address_at(std::as_bytes(std::span(one.id.idiag_src)), 0,
+                       one.idiag_family == AF_INET ? ip_family::v4 : ip_family::v6);
+        if (one.id.idiag_if != 0 && !own.is_link_local() && !own.is_multicast() &&
+            !of_the_link.contains(ntohs(one.id.idiag_sport))) {
+            found.insert(static_cast<int>(one.id.idiag_if));
+        }
     }
     return found;
 }

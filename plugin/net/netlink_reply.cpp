@@ -3,6 +3,7 @@
 
 #include <libmnl/libmnl.h>
 
+#include <array>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -33,6 +34,18 @@ std::optional<int> take_reply_part(std::span<const char> part, std::uint32_t seq
         }
     }
     return std::nullopt;
+}
+
+int read_queued_reply(mnl_socket& socket, const std::function<void(const nlmsghdr&)>& handler) {
+    alignas(nlmsghdr) std::array<char, 32768> buffer{};
+    std::optional<int> end;
+    while (!end) {
+        const auto size = mnl_socket_recvfrom(&socket, buffer.data(), buffer.size());
+        end = size < 0
+                  ? errno
+                  : take_reply_part({buffer.data(), static_cast<std::size_t>(size)}, 0, handler);
+    }
+    return *end;
 }
 
 }  // namespace diskhb::net

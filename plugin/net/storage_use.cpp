@@ -1,20 +1,16 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/net/storage_use.hpp"
 
-#include <libmnl/libmnl.h>
 #include <linux/inet_diag.h>
-#include <linux/sock_diag.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 
 #include <algorithm>
 #include <charconv>
-#include <cstring>
-#include <memory>
 #include <sstream>
 
 #include "base/content_of.hpp"
-#include "plugin/net/netlink_reply.hpp"
+#include "plugin/net/bound_sockets.hpp"
 
 namespace diskhb::net {
 namespace {
@@ -44,35 +40,9 @@ int dump_storage_sockets(std::uint8_t family, std::vector<inet_diag_msg>& found)
     // A client that has lost its server is about to connect again.
     constexpr std::uint32_t states =
         1U << TCP_ESTABLISHED | 1U << TCP_SYN_SENT | 1U << TCP_CLOSE_WAIT | 1U << TCP_LISTEN;
-    const inet_diag_req_v2 wanted{family, IPPROTO_TCP, 0, 0, states, {}};
     const auto filter = storage_port_filter();
-    std::vector<char> buffer(32768);
-    nlmsghdr* const request = mnl_nlmsg_put_header(buffer.data());
-    request->nlmsg_type = SOCK_DIAG_BY_FAMILY;
-    request->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
-    std::memcpy(mnl_nlmsg_put_extra_header(request, sizeof wanted), &wanted, sizeof wanted);
-    mnl_attr_put(request, INET_DIAG_REQ_BYTECODE, std::span(filter).size_bytes(), filter.data());
-    const std::unique_ptr<mnl_socket, decltype(&mnl_socket_close)> kernel(
-        mnl_socket_open2(NETLINK_SOCK_DIAG, SOCK_CLOEXEC | SOCK_NONBLOCK), mnl_socket_close);
-    if (!kernel || mnl_socket_sendto(kernel.get(), request, request->nlmsg_len) < 0) {
-        return errno;
-    }
-    const auto take = [&](const nlmsghdr& answer) {
-        if (mnl_nlmsg_get_payload_len(&answer) >= sizeof(inet_diag_msg)) {
-            std::memcpy(&found.emplace_back(), mnl_nlmsg_get_payload(&answer),
-                        sizeof(inet_diag_msg));
-        }
-    };
-    for (;;) {
-        const auto size = mnl_socket_recvfrom(kernel.get(), buffer.data(), buffer.size());
-        if (size < 0) {
-            return errno;
-        }
-        const auto part = std::span(buffer).first(static_cast<std::size_t>(size));
-        if (const auto end = take_reply_part(part, 0, take)) {
-            return *end;
-        }
-    }
+    return dump_sockets({family, IPPROTO_TCP, 0, 0, states, {}}, found,
+                        std::as_bytes(std::span(filter)));
 }
 
 // A socket of IPv6 can have a connection of IPv4.
