@@ -105,11 +105,28 @@ struct attribute_table {
         mnl_attr_parse(&message, sizeof(Header), &attribute_table::collect, &table);
         return table;
     }
-    std::uint32_t number(std::size_t type) const {
-        const auto* attribute = by_type[type];
-        return attribute != nullptr && mnl_attr_get_payload_len(attribute) >= 4
-                   ? mnl_attr_get_u32(attribute)
-                   : 0;
+    // Empty if there is no such attribute.
+    static attribute_table inside(const nlattr* nest) {
+        attribute_table table;
+        if (nest != nullptr) {
+            mnl_attr_parse_nested(nest, &attribute_table::collect, &table);
+        }
+        return table;
+    }
+    // All zeros if the attribute is missing or too short.
+    template <class Value>
+    Value value(std::size_t type) const {
+        Value found{};
+        if (by_type[type] != nullptr && mnl_attr_get_payload_len(by_type[type]) >= sizeof found) {
+            std::memcpy(&found, mnl_attr_get_payload(by_type[type]), sizeof found);
+        }
+        return found;
+    }
+    std::uint32_t number(std::size_t type) const { return value<std::uint32_t>(type); }
+    std::optional<mac_address> mac(std::size_t type) const {
+        const bool fits =
+            by_type[type] != nullptr && mnl_attr_get_payload_len(by_type[type]) == ETH_ALEN;
+        return fits ? std::optional(value<mac_address>(type)) : std::nullopt;
     }
     std::string text(std::size_t type) const {
         const auto* attribute = by_type[type];
@@ -171,49 +188,25 @@ ifinfomsg& fill_link(request& message, int index) {
     return fixed;
 }
 
-void add_vlan_settings(const nlattr* of_kind, link_info& link) {
-    if (of_kind == nullptr) {
-        return;
-    }
-    attribute_table settings;
-    mnl_attr_parse_nested(of_kind, &attribute_table::collect, &settings);
-    if (const auto* id = settings.by_type[IFLA_VLAN_ID]; id != nullptr && link.kind == "vlan") {
-        link.vlan_id = mnl_attr_get_u16(id);
-    }
-    if (const auto* filters = settings.by_type[IFLA_BR_VLAN_FILTERING];
-        filters != nullptr && link.kind == "bridge") {
-        link.filters_vlans = mnl_attr_get_u8(filters) != 0;
-    }
-}
-
 // Unset without a unicast MAC address.
 std::optional<neighbour_entry> neighbour_of(const nlmsghdr& answer) {
     const auto& fixed = fixed_part<ndmsg>(answer);
     const auto attributes = attribute_table::of<ndmsg>(answer);
-    neighbour_entry entry{fixed.ndm_ifindex,
-                          attributes.address(NDA_DST).value_or(ip_address()),
-                          {},
-                          attributes.number(NDA_CACHEINFO),
-                          (fixed.ndm_flags & NTF_SELF) != 0};
-    const auto* const mac = attributes.by_type[NDA_LLADDR];
-    if (mac == nullptr || mnl_attr_get_payload_len(mac) != entry.mac.size()) {
+    const auto mac = attributes.mac(NDA_LLADDR);
+    if (!mac || mac->front() % 2 != 0) {
         return std::nullopt;
     }
-    std::memcpy(entry.mac.data(), mnl_attr_get_payload(mac), entry.mac.size());
-    return entry.mac[0] % 2 == 0 ? std::optional(entry) : std::nullopt;
+    return neighbour_entry{fixed.ndm_ifindex, attributes.address(NDA_DST).value_or(ip_address()),
+                           *mac, attributes.number(NDA_CACHEINFO),
+                           (fixed.ndm_flags & NTF_SELF) != 0};
 }
 
 int take_untagged_vlan(const nlattr* entry, void* found) {
     if (mnl_attr_get_type(entry) != bridge_vlandb_entry) {
         return MNL_CB_OK;
     }
-    attribute_table inner;
-    mnl_attr_parse_nested(entry, &attribute_table::collect, &inner);
-    bridge_vlan_entry vlan{};
-    if (const auto* const info = inner.by_type[bridge_vlandb_entry_info];
-        info != nullptr && mnl_attr_get_payload_len(info) >= sizeof vlan) {
-        std::memcpy(&vlan, mnl_attr_get_payload(info), sizeof vlan);
-    }
+    const auto vlan =
+        attribute_table::inside(entry).value<bridge_vlan_entry>(bridge_vlandb_entry_info);
     if ((vlan.flags & bridge_vlan_info_pvid) != 0) {
         *static_cast<std::uint16_t*>(found) = vlan.vlan_id;
     }
@@ -230,17 +223,15 @@ link_info link_of(const nlmsghdr& answer) {
     link.mtu_bytes = attributes.number(IFLA_MTU);
     link.queue_packets = attributes.number(IFLA_TXQLEN);
     if (const auto* nested = attributes.by_type[IFLA_LINKINFO]; nested != nullptr) {
-        attribute_table inner;
-        mnl_attr_parse_nested(nested, &attribute_table::collect, &inner);
-        link.kind = inner.text(IFLA_INFO_KIND);
-        add_vlan_settings(inner.by_type[IFLA_INFO_DATA], link);
+        const auto about = attribute_table::inside(nested);
+        const auto settings = attribute_table::inside(about.by_type[IFLA_INFO_DATA]);
+        link.kind = about.text(IFLA_INFO_KIND);
+        link.vlan_id = link.kind == "vlan" ? settings.value<std::uint16_t>(IFLA_VLAN_ID) : 0;
+        link.filters_vlans =
+            link.kind == "bridge" && settings.value<std::uint8_t>(IFLA_BR_VLAN_FILTERING) != 0;
     }
-    if (const auto* nested = attributes.by_type[IFLA_XDP]; nested != nullptr) {
-        attribute_table inner;
-        mnl_attr_parse_nested(nested, &attribute_table::collect, &inner);
-        const auto* const mode = inner.by_type[IFLA_XDP_ATTACHED];
-        link.has_xdp = mode != nullptr && mnl_attr_get_u8(mode) != XDP_ATTACHED_NONE;
-    }
+    const auto xdp = attribute_table::inside(attributes.by_type[IFLA_XDP]);
+    link.has_xdp = xdp.value<std::uint8_t>(IFLA_XDP_ATTACHED) != XDP_ATTACHED_NONE;
     if (const auto* counts = attributes.by_type[IFLA_STATS]; counts != nullptr) {
         rtnl_link_stats all{};
         std::memcpy(&all, mnl_attr_get_payload(counts),
@@ -248,16 +239,21 @@ link_info link_of(const nlmsghdr& answer) {
         link.moved_bytes = all.rx_bytes + all.tx_bytes;
     }
     link.name = attributes.text(IFLA_IFNAME);
-    if (const auto* mac = attributes.by_type[IFLA_ADDRESS];
-        mac != nullptr && mnl_attr_get_payload_len(mac) == sizeof(mac_address) &&
-        (fixed.ifi_flags & (IFF_NOARP | IFF_LOOPBACK)) == 0) {
-        std::memcpy(link.mac.emplace().data(), mnl_attr_get_payload(mac), sizeof(mac_address));
+    if ((fixed.ifi_flags & (IFF_NOARP | IFF_LOOPBACK)) == 0) {
+        link.mac = attributes.mac(IFLA_ADDRESS);
     }
     link.master = static_cast<int>(attributes.number(IFLA_MASTER));
     if (attributes.by_type[IFLA_LINK_NETNSID] == nullptr) {
         link.parent = static_cast<int>(attributes.number(IFLA_LINK));
     }
     return link;
+}
+
+ifaddrmsg& fill_address(request& message, int index, const ip_address& address, std::uint8_t bits) {
+    auto& fixed = message.fixed<ifaddrmsg>();
+    fixed = {family_of(address), bits, 0, 0, static_cast<std::uint32_t>(index)};
+    message.put(IFA_LOCAL, address);
+    return fixed;
 }
 
 // Begins a request about the route to one address.
@@ -284,8 +280,7 @@ void fill_route(request& message, const host_route& route) {
 }
 
 bool is_our_rule(const attribute_table& attributes) {
-    const auto* protocol = attributes.by_type[FRA_PROTOCOL];
-    return protocol != nullptr && mnl_attr_get_u8(protocol) == carried_protocol;
+    return attributes.value<std::uint8_t>(FRA_PROTOCOL) == carried_protocol;
 }
 
 void fill_route(request& message, const prefix_route& route) {
@@ -330,6 +325,14 @@ prefix_route route_of(const nlmsghdr& answer) {
     const auto table = attributes.number(RTA_TABLE);
     route.table_id = table == RT_TABLE_MAIN ? 0 : table;
     return route;
+}
+
+// Whether the answer is a unicast route of this family that diskhbd has not made.
+bool is_foreign_route(const nlmsghdr& answer, int family) {
+    const auto& fixed = fixed_part<rtmsg>(answer);
+    return answer.nlmsg_type == RTM_NEWROUTE && fixed.rtm_type == RTN_UNICAST &&
+           fixed.rtm_family == family && fixed.rtm_protocol != carried_protocol &&
+           (fixed.rtm_flags & RTM_F_CLONED) == 0;
 }
 
 void take_next_hops(const nlmsghdr& answer, const std::function<void(const prefix_route&)>& take) {
@@ -608,14 +611,10 @@ int netlink::read_addresses(std::vector<interface_address>& found) {
 
 int netlink::add_address(int index, const ip_address& address) {
     request message(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL);
-    auto& fixed = message.fixed<ifaddrmsg>();
-    fixed.ifa_family = family_of(address);
-    fixed.ifa_prefixlen = address.host_prefix_bits();
-    fixed.ifa_scope = address.is_loopback() ? RT_SCOPE_HOST : RT_SCOPE_UNIVERSE;
-    fixed.ifa_index = static_cast<std::uint32_t>(index);
-    message.put(IFA_LOCAL, address);
+    fill_address(message, index, address, address.host_prefix_bits()).ifa_scope =
+        address.is_loopback() ? RT_SCOPE_HOST : RT_SCOPE_UNIVERSE;
     message.put(IFA_ADDRESS, address);
-    if (fixed.ifa_family == AF_INET6) {
+    if (address.family != ip_family::v4) {
         // Skip duplicate address detection: no other host has this address, and it
         // must be usable immediately.
         message.put(IFA_FLAGS, std::uint32_t{IFA_F_NODAD});
@@ -625,11 +624,7 @@ int netlink::add_address(int index, const ip_address& address) {
 
 int netlink::remove_address(int index, const ip_address& address, std::uint8_t prefix_bits) {
     request message(RTM_DELADDR, 0);
-    auto& fixed = message.fixed<ifaddrmsg>();
-    fixed.ifa_family = family_of(address);
-    fixed.ifa_prefixlen = prefix_bits;
-    fixed.ifa_index = static_cast<std::uint32_t>(index);
-    message.put(IFA_LOCAL, address);
+    fill_address(message, index, address, prefix_bits);
     return talk(message.header());
 }
 
@@ -690,12 +685,8 @@ qdisc_info netlink::root_qdisc(int index) {
         }
         const auto attributes = attribute_table::of<tcmsg>(answer);
         found.kind = attributes.text(TCA_KIND);
-        const auto* options = attributes.by_type[TCA_OPTIONS];
-        if (found.kind == "pfifo" && options != nullptr &&
-            mnl_attr_get_payload_len(options) >= sizeof(tc_fifo_qopt)) {
-            tc_fifo_qopt fifo{};
-            std::memcpy(&fifo, mnl_attr_get_payload(options), sizeof fifo);
-            found.limit_packets = fifo.limit;
+        if (found.kind == "pfifo") {
+            found.limit_packets = attributes.value<tc_fifo_qopt>(TCA_OPTIONS).limit;
         }
     });
     return found;
@@ -780,10 +771,7 @@ std::vector<prefix_route> netlink::foreign_routes(ip_family family) {
     const std::uint8_t wanted = family == ip_family::v4 ? AF_INET : AF_INET6;
     message.fixed<rtmsg>().rtm_family = wanted;
     dump(message.header(), [&](const nlmsghdr& answer) {
-        const auto& fixed = fixed_part<rtmsg>(answer);
-        if (answer.nlmsg_type == RTM_NEWROUTE && fixed.rtm_type == RTN_UNICAST &&
-            fixed.rtm_family == wanted && fixed.rtm_protocol != carried_protocol &&
-            (fixed.rtm_flags & RTM_F_CLONED) == 0) {
+        if (is_foreign_route(answer, wanted)) {
             if (auto route = route_of(answer); route.table_id == 0) {
                 found.push_back(std::move(route));
             }
@@ -797,10 +785,7 @@ int netlink::read_gateway_routes(const std::function<void(const prefix_route&)>&
         request message(RTM_GETROUTE, NLM_F_DUMP);
         message.fixed<rtmsg>().rtm_family = static_cast<std::uint8_t>(family);
         const int error = talk(message.header(), [&](const nlmsghdr& answer) {
-            const auto& fixed = fixed_part<rtmsg>(answer);
-            if (answer.nlmsg_type == RTM_NEWROUTE && fixed.rtm_type == RTN_UNICAST &&
-                fixed.rtm_family == family && fixed.rtm_protocol != carried_protocol &&
-                (fixed.rtm_flags & RTM_F_CLONED) == 0) {
+            if (is_foreign_route(answer, family)) {
                 take_next_hops(answer, take);
             }
         });
