@@ -17,15 +17,11 @@ std::vector<std::pair<int, station>> arp_listener::askers() {
     constexpr unsigned read_most = 64;
     std::vector<std::pair<int, station>> found;
     std::array<std::byte, ETH_ZLEN> buffer{};
-    for (unsigned count = 0; count < read_most; ++count) {
-        const auto got = receive_packet(fd_.get(), buffer);
-        if (!got) {
-            break;
+    receive_packets(fd_.get(), buffer, read_most, [&](const received_packet& got) {
+        if (const auto message = parse_neighbour_frame(got.bytes); message && message->asks_for) {
+            found.emplace_back(got.interface_index, message->speaker);
         }
-        if (const auto message = parse_neighbour_frame(got->bytes); message && message->asks_for) {
-            found.emplace_back(got->interface_index, message->speaker);
-        }
-    }
+    });
     return found;
 }
 

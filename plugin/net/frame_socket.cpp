@@ -39,15 +39,11 @@ void frame_socket::send(int interface_index, std::uint32_t call_sign) {
 std::vector<std::pair<int, std::uint32_t>> frame_socket::heard() {
     std::vector<std::pair<int, std::uint32_t>> found;
     std::array<std::byte, frame_bytes> buffer{};
-    for (unsigned count = 0; count < read_most; ++count) {
-        const auto got = receive_packet(fd_.get(), buffer);
-        if (!got) {
-            break;
+    receive_packets(fd_.get(), buffer, read_most, [&](const received_packet& got) {
+        if (got.bytes.size() == frame_bytes && load<std::uint32_t>(got.bytes, 0) == frame_magic) {
+            found.emplace_back(got.interface_index, load<std::uint32_t>(got.bytes, 4));
         }
-        if (got->bytes.size() == frame_bytes && load<std::uint32_t>(got->bytes, 0) == frame_magic) {
-            found.emplace_back(got->interface_index, load<std::uint32_t>(got->bytes, 4));
-        }
-    }
+    });
     return found;
 }
 

@@ -5,11 +5,11 @@
 #include <net/ethernet.h>
 #include <net/if_arp.h>
 #include <netinet/icmp6.h>
-#include <netpacket/packet.h>
 #include <sys/socket.h>
 
 #include <cstring>
 
+#include "plugin/net/frame_socket.hpp"
 #include "plugin/net/raw_io.hpp"
 
 namespace diskhb::net {
@@ -26,26 +26,19 @@ neighbour_socket::neighbour_socket()
     std::array<sock_filter, 4> only_replies{{BPF_STMT(BPF_LD | BPF_H | BPF_ABS, 6),
                                              BPF_JUMP(BPF_JMP | BPF_JEQ, ARPOP_REPLY, 0, 1),
                                              BPF_STMT(BPF_RET, 64), BPF_STMT(BPF_RET, 0)}};
-    const sock_fprog program{only_replies.size(), only_replies.data()};
-    (void)setsockopt(arp_.get(), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
+    attach_filter(arp_.get(), only_replies);
     icmp6_filter filter{};
     ICMP6_FILTER_SETBLOCKALL(&filter);
     ICMP6_FILTER_SETPASS(ND_NEIGHBOR_ADVERT, &filter);
-    (void)setsockopt(discovery_.get(), IPPROTO_ICMPV6, ICMP6_FILTER, &filter, sizeof filter);
-    for (const auto& [option, value] :
-         {std::pair(IPV6_MULTICAST_HOPS, 255), std::pair(IPV6_MULTICAST_LOOP, 0),
-          std::pair(IPV6_RECVPKTINFO, 1)}) {
-        (void)setsockopt(discovery_.get(), IPPROTO_IPV6, option, &value, sizeof value);
-    }
+    set_socket_option(discovery_.get(), IPPROTO_ICMPV6, ICMP6_FILTER, filter);
+    set_socket_option(discovery_.get(), IPPROTO_IPV6, IPV6_MULTICAST_HOPS, 255);
+    set_socket_option(discovery_.get(), IPPROTO_IPV6, IPV6_MULTICAST_LOOP, 0);
+    set_socket_option(discovery_.get(), IPPROTO_IPV6, IPV6_RECVPKTINFO, 1);
 }
 
 void neighbour_socket::ask(int interface_index, const station& asker, const ip_address& whom) {
     if (whom.family == ip_family::v4) {
-        sockaddr_ll all{AF_PACKET, htons(ETH_P_ARP), interface_index, 0, 0, ETH_ALEN, {}};
-        std::memset(all.sll_addr, 0xff, ETH_ALEN);
-        const auto bytes = neighbour_question(asker, whom);
-        (void)sendto(arp_.get(), bytes.data(), bytes.size(), 0,
-                     reinterpret_cast<const sockaddr*>(&all), sizeof all);
+        broadcast(arp_.get(), interface_index, ETH_P_ARP, neighbour_question(asker, whom));
     } else {
         sockaddr_in6 group{AF_INET6, 0, 0, {}, static_cast<std::uint32_t>(interface_index)};
         std::memcpy(&group.sin6_addr, solicited_group(whom).bytes.data(), sizeof(in6_addr));
@@ -57,17 +50,13 @@ void neighbour_socket::ask(int interface_index, const station& asker, const ip_a
 std::vector<std::pair<int, station>> neighbour_socket::answers() {
     std::vector<std::pair<int, station>> found;
     std::array<std::byte, 128> buffer{};
-    for (const auto& [family, fd] :
-         {std::pair(ip_family::v4, arp_.get()), std::pair(ip_family::v6, discovery_.get())}) {
-        for (unsigned count = 0; count < answers_most; ++count) {
-            const auto got = receive_packet(fd, buffer);
-            if (!got) {
-                break;
+    for (const ip_family family : {ip_family::v4, ip_family::v6}) {
+        const int fd = family == ip_family::v4 ? arp_.get() : discovery_.get();
+        receive_packets(fd, buffer, answers_most, [&](const received_packet& got) {
+            if (const auto who = parse_neighbour_answer(family, got.bytes)) {
+                found.emplace_back(got.interface_index, *who);
             }
-            if (const auto who = parse_neighbour_answer(family, got->bytes)) {
-                found.emplace_back(got->interface_index, *who);
-            }
-        }
+        });
     }
     return found;
 }

@@ -26,11 +26,9 @@ ping_socket::ping_socket(ip_family family)
         error_ = errno;
         return;
     }
-    const auto set = [this](int level, int name, auto value) {
-        (void)setsockopt(socket_.get(), level, name, &value, sizeof value);
-    };
-    set(SOL_SOCKET, SO_MARK, peer_expired_mark);
-    set(is_v4_ ? int{IPPROTO_IP} : int{IPPROTO_IPV6}, is_v4_ ? IP_PKTINFO : IPV6_RECVPKTINFO, 1);
+    set_socket_option(socket_.get(), SOL_SOCKET, SO_MARK, peer_expired_mark);
+    set_socket_option(socket_.get(), is_v4_ ? int{IPPROTO_IP} : int{IPPROTO_IPV6},
+                      is_v4_ ? IP_PKTINFO : IPV6_RECVPKTINFO, 1);
     if (is_raw_) {
         (void)pass_only_echoes(socket_.get(), is_v4_, echoes::replies);
     }
@@ -47,7 +45,7 @@ void ping_socket::send(const ping& request, const std::optional<ip_address>& sen
 void ping_socket::send_to_relay(const ping& request, const ip_address& sender,
                                 unsigned link) const {
     const auto set = [this](int name, auto value) {
-        return setsockopt(socket_.get(), SOL_SOCKET, name, &value, sizeof value) == 0;
+        return set_socket_option(socket_.get(), SOL_SOCKET, name, value);
     };
     // Unless the socket is bound, IPv6 takes another way if this one is missing.
     if (set(SO_MARK, diverted_mark(link)) && set(SO_BINDTOIFINDEX, request.interface_index)) {
@@ -64,17 +62,14 @@ std::vector<ping_socket::ping> ping_socket::replies() const {
     constexpr unsigned reads_most = 1024;  // in a flood
     std::vector<ping> found;
     std::array<std::uint8_t, 128> buffer{};
-    for (unsigned count = 0; socket_ && count < reads_most; ++count) {
-        const auto got = receive_packet(socket_.get(), std::as_writable_bytes(std::span(buffer)));
-        if (!got) {
-            break;
-        }
+    const auto take = [&](const received_packet& got) {
         const auto nonce =
-            nonce_of_reply(std::span(buffer).first(got->bytes.size()), is_v4_, is_raw_);
+            nonce_of_reply(std::span(buffer).first(got.bytes.size()), is_v4_, is_raw_);
         if (nonce && (*nonce ^ secret_) <= UINT32_MAX) {
-            found.push_back({got->interface_index, got->from, static_cast<std::uint32_t>(*nonce)});
+            found.push_back({got.interface_index, got.from, static_cast<std::uint32_t>(*nonce)});
         }
-    }
+    };
+    receive_packets(socket_.get(), std::as_writable_bytes(std::span(buffer)), reads_most, take);
     return found;
 }
 

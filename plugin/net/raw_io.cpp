@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/net/raw_io.hpp"
 
+#include <linux/filter.h>
 #include <netinet/in.h>
 #include <netpacket/packet.h>
 
@@ -18,6 +19,11 @@ Struct copy_of(const void* bytes) {
 }
 
 }  // namespace
+
+bool attach_filter(int fd, std::span<sock_filter> code) noexcept {
+    const sock_fprog program{static_cast<std::uint16_t>(code.size()), code.data()};
+    return set_socket_option(fd, SOL_SOCKET, SO_ATTACH_FILTER, program);
+}
 
 bool send_from(int fd, const std::optional<ip_address>& sender, std::span<const std::byte> bytes,
                const sockaddr* to, socklen_t to_bytes, int interface_index) noexcept {
@@ -53,27 +59,30 @@ bool send_from(int fd, const std::optional<ip_address>& sender, std::span<const 
     return sendmsg(fd, &message, 0) > 0;
 }
 
-std::optional<received_packet> receive_packet(int fd, std::span<std::byte> buffer) {
-    iovec piece{buffer.data(), buffer.size()};
-    sockaddr_storage from{};
-    alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(in6_pktinfo))> control{};
-    msghdr message{&from, sizeof from, &piece, 1, control.data(), control.size(), 0};
-    const auto size = recvmsg(fd, &message, 0);
-    if (size < 0) {
-        return std::nullopt;
+void receive_packets(int fd, std::span<std::byte> buffer, unsigned most,
+                     const std::function<void(const received_packet&)>& take) {
+    for (unsigned count = 0; count < most; ++count) {
+        iovec piece{buffer.data(), buffer.size()};
+        sockaddr_storage from{};
+        alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(in6_pktinfo))> control{};
+        msghdr message{&from, sizeof from, &piece, 1, control.data(), control.size(), 0};
+        const auto size = recvmsg(fd, &message, 0);
+        if (size < 0) {
+            return;
+        }
+        received_packet found{
+            buffer.first(static_cast<std::size_t>(size)),
+            from_socket_address(reinterpret_cast<const sockaddr*>(&from)).value_or(ip_address())};
+        const char* const info = control.data() + CMSG_LEN(0);
+        if (from.ss_family == AF_PACKET) {
+            found.interface_index = copy_of<sockaddr_ll>(&from).sll_ifindex;
+        } else if (from.ss_family == AF_INET) {
+            found.interface_index = copy_of<in_pktinfo>(info).ipi_ifindex;
+        } else {
+            found.interface_index = static_cast<int>(copy_of<in6_pktinfo>(info).ipi6_ifindex);
+        }
+        take(found);
     }
-    received_packet found{
-        buffer.first(static_cast<std::size_t>(size)),
-        from_socket_address(reinterpret_cast<const sockaddr*>(&from)).value_or(ip_address())};
-    const char* const info = control.data() + CMSG_LEN(0);
-    if (from.ss_family == AF_PACKET) {
-        found.interface_index = copy_of<sockaddr_ll>(&from).sll_ifindex;
-    } else if (from.ss_family == AF_INET) {
-        found.interface_index = copy_of<in_pktinfo>(info).ipi_ifindex;
-    } else {
-        found.interface_index = static_cast<int>(copy_of<in6_pktinfo>(info).ipi6_ifindex);
-    }
-    return found;
 }
 
 }  // namespace diskhb::net

@@ -33,11 +33,9 @@ trunk_socket::trunk_socket(int nic_index)
                   static_cast<std::uint32_t>(SKF_AD_OFF + SKF_AD_PROTOCOL)),
          BPF_JUMP(BPF_JMP | BPF_JEQ, frame_socket::type, 0, 1), BPF_STMT(BPF_RET, call_bytes),
          BPF_STMT(BPF_RET, 0)}};
-    const sock_fprog program{static_cast<std::uint16_t>(code.size()), code.data()};
     const sockaddr_ll nic{AF_PACKET, htons(ETH_P_ALL), nic_index, 0, 0, 0, {}};
-    const int on = 1;
-    if (setsockopt(fd_.get(), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0 &&
-        setsockopt(fd_.get(), SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof on) == 0) {
+    if (attach_filter(fd_.get(), code) &&
+        set_socket_option(fd_.get(), SOL_PACKET, PACKET_IGNORE_OUTGOING, 1)) {
         (void)bind(fd_.get(), reinterpret_cast<const sockaddr*>(&nic), sizeof nic);
     }
 }
@@ -56,17 +54,12 @@ void trunk_socket::send(vlan_call call) {
 std::vector<vlan_call> trunk_socket::heard() {
     std::vector<vlan_call> found;
     std::array<std::byte, call_bytes> buffer{};
-    for (unsigned count = 0; count < frame_socket::read_most; ++count) {
-        const auto got = receive_packet(fd_.get(), buffer);
-        if (!got) {
-            break;
+    receive_packets(fd_.get(), buffer, frame_socket::read_most, [&](const received_packet& got) {
+        if (got.bytes.size() == call_bytes && load<std::uint32_t>(got.bytes, 0) == call_magic &&
+            load<std::uint16_t>(got.bytes, 8) <= vlan_id_most) {
+            found.push_back({load<std::uint16_t>(got.bytes, 8), load<std::uint32_t>(got.bytes, 4)});
         }
-        if (got->bytes.size() == call_bytes && load<std::uint32_t>(got->bytes, 0) == call_magic &&
-            load<std::uint16_t>(got->bytes, 8) <= vlan_id_most) {
-            found.push_back(
-                {load<std::uint16_t>(got->bytes, 8), load<std::uint32_t>(got->bytes, 4)});
-        }
-    }
+    });
     return found;
 }
 

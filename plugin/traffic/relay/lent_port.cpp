@@ -13,6 +13,7 @@
 
 #include "base/bytes.hpp"
 #include "plugin/net/offload.hpp"
+#include "plugin/net/raw_io.hpp"
 #include "plugin/ring/tun_device.hpp"
 
 namespace diskhb::ringd {
@@ -70,8 +71,7 @@ bool set_filter(const owned_fd& socket, socket_filter code) {
     code.insert(code.begin(), {fetch(BPF_W, SKF_AD_OFF + SKF_AD_VLAN_TAG_PRESENT), skip_by(0, 3, 0),
                                fetch(BPF_W, SKF_AD_OFF + SKF_AD_VLAN_TAG),
                                BPF_JUMP(BPF_JMP | BPF_JSET, 0xfff, 0, 1), leave_frame});
-    const sock_fprog program{static_cast<std::uint16_t>(code.size()), code.data()};
-    return setsockopt(socket.get(), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0;
+    return net::attach_filter(socket.get(), code);
 }
 
 owned_fd open_port(const net::link_info& link, socket_filter code,
