@@ -11,6 +11,7 @@
 #include <cctype>
 
 #include "base/assert.hpp"
+#include "base/byte_order_mark.hpp"
 #include "base/bytes.hpp"
 
 namespace diskhb::format {
@@ -44,9 +45,8 @@ void hkdf(std::span<const std::byte> secret, std::span<const std::byte> salt,
 // Empty unless the content is a list of keys. A list with a mistyped line, or with nothing but
 // comments, is an error: taken as a secret, it would be another key, or one that can be guessed.
 result<std::vector<shared_key>> listed_keys(std::string_view content) {
-    constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
     constexpr std::string_view blanks = " \t\r";
-    content.remove_prefix(content.starts_with(byte_order_mark) ? byte_order_mark.size() : 0);
+    content = without_byte_order_mark(content);
     const bool is_text = std::ranges::all_of(content, [](char each) {
         return (each >= ' ' && each <= '~') || std::isspace(static_cast<unsigned char>(each)) != 0;
     });

@@ -3,8 +3,8 @@
 
 #include <sstream>
 
+#include "base/byte_order_mark.hpp"
 #include "plugin/config/cluster_config.hpp"
-#include "plugin/text/byte_order_mark.hpp"
 #include "plugin/text/text.hpp"
 
 namespace diskhb::cli {
@@ -18,7 +18,7 @@ std::string with_lines(const std::string& text, Edit edit) {
     std::string table;
     std::istringstream lines(text);
     for (std::string line; std::getline(lines, line);) {
-        auto bare = without_byte_order_mark(line.substr(0, line.find('#')));
+        std::string bare(without_byte_order_mark(line.substr(0, line.find('#'))));
         std::erase_if(bare, [](char each) {
             return std::string_view(" \t\r\"'").find(each) != std::string_view::npos;
         });

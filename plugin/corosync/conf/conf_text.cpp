@@ -7,6 +7,8 @@
 #include <charconv>
 #include <span>
 
+#include "base/byte_order_mark.hpp"
+
 namespace diskhb::corosync {
 
 namespace {
@@ -41,7 +43,7 @@ class text_parser {
         : rest_(trim_right(text, {"\0\n", 2})), path_(path) {}
 
     corosync_conf parse() {
-        if (rest_.starts_with("\xef\xbb\xbf")) {
+        if (without_byte_order_mark(rest_) != rest_) {
             throw_conf_error(path_, 1,
                              "begins with a byte order mark, which Corosync refuses; save it as "
                              "UTF-8 without BOM");

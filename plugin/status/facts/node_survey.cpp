@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/status/facts/node_survey.hpp"
-#include "plugin/text/byte_order_mark.hpp"
 
 #include <fmt/format.h>
 
@@ -9,6 +8,7 @@
 #include <sstream>
 #include <utility>
 
+#include "base/byte_order_mark.hpp"
 #include "base/content_of.hpp"
 #include "base/printable.hpp"
 #include "control/copy_status.hpp"
@@ -228,7 +228,7 @@ void look_at_settings(const host_config& config, setup_check_facts& input) {
     constexpr std::size_t config_bytes_max = 16 << 10;  // leaves room in one message
     if (const auto text = config.text.value_or(""); text.size() <= config_bytes_max) {
         auto& lines = input.config_lines.emplace();
-        std::istringstream rest(without_byte_order_mark(text));
+        std::istringstream rest{std::string(without_byte_order_mark(text))};
         for (std::string line; std::getline(rest, line);) {
             std::ranges::replace(line, '\t', ' ');
             lines.push_back(line.substr(0, line.find('\r')));

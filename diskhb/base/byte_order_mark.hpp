@@ -2,14 +2,13 @@
 // Some editors begin a file with this mark. A pure function; thread-safe.
 #pragma once
 
-#include <string>
 #include <string_view>
 
-namespace diskhb::cli {
+namespace diskhb {
 
-inline std::string without_byte_order_mark(const std::string& text) {
+constexpr std::string_view without_byte_order_mark(std::string_view text) noexcept {
     constexpr std::string_view mark = "\xef\xbb\xbf";
     return text.substr(text.starts_with(mark) ? mark.size() : 0);
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb
