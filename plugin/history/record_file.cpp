@@ -5,7 +5,6 @@
 
 #include <cerrno>
 #include <ctime>
-#include <filesystem>
 
 #include "base/content_of.hpp"
 #include "base/crc32c.hpp"
@@ -65,12 +64,8 @@ std::string loss_text(const std::string& path, const std::string& fault) {
 
 // A reset between the creation of a new file and its renaming leaves it behind.
 void remove_unfinished_records(const std::string& folder) {
-    std::error_code error;
-    for (std::filesystem::directory_iterator each(folder, error), end; !error && each != end;
-         each.increment(error)) {
-        if (each->path().filename().string().starts_with(fmt::format(".{}.", record_file_name))) {
-            (void)unlink(each->path().c_str());
-        }
+    for (const auto& each : entries_of(folder, fmt::format(".{}.", record_file_name))) {
+        (void)unlink(each.c_str());
     }
 }
 

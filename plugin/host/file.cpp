@@ -12,7 +12,6 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <optional>
 
 #include "base/atomic_file.hpp"
 #include "base/content_of.hpp"
@@ -71,16 +70,11 @@ void copy_attributes(const std::string& from, int to) {
     }
 }
 
-std::optional<struct stat> facts_of(const std::string& path) {
-    struct stat facts {};
-    return stat(path.c_str(), &facts) == 0 ? std::optional(facts) : std::nullopt;
-}
-
 // Writes a new file and renames it to `target`. It gets the owner, mode and attributes of `model`,
 // or only `mode` if `model` does not exist. `path`: for error messages.
 void write_new(const std::string& path, const fs::path& target, std::string_view content,
                const std::string& model, mode_t mode) {
-    const auto facts = facts_of(model);
+    const auto facts = stat_of(model);
     // The owner is set before the mode, because chown(2) clears some bits of the mode. Only root
     // may set another owner; any other user becomes the file's owner.
     const auto take_over = [&](int file) {
@@ -103,7 +97,7 @@ void write_new(const std::string& path, const fs::path& target, std::string_view
 
 void refuse_storage(const std::string& path) {
     constexpr std::string_view superblock_magic = "DISKHBSB";  // doc/design/format.md
-    const auto facts = facts_of(path);
+    const auto facts = stat_of(path);
     if (facts && (S_ISBLK(facts->st_mode) ||
                   (S_ISREG(facts->st_mode) && file_starts_with(path, superblock_magic)))) {
         throw setup_error(exit_usage, path +
@@ -114,7 +108,7 @@ void refuse_storage(const std::string& path) {
 
 void replace_file(const std::string& path, std::string_view content, mode_t mode) {
     refuse_storage(path);
-    const auto present = facts_of(path);
+    const auto present = stat_of(path);
     const fs::path target = target_of(path);
     if ((!present || S_ISREG(present->st_mode)) && !is_descriptor(target)) {
         write_new(path, target, content, target, mode);
@@ -138,7 +132,7 @@ bool file_starts_with(const std::string& path, std::string_view prefix) {
 }
 
 void make_folder(const std::string& path) {
-    if (path.empty() || facts_of(path)) {
+    if (path.empty() || stat_of(path)) {
         return;
     }
     make_folder(fs::path(path).parent_path());

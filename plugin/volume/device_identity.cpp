@@ -10,12 +10,13 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
+#include <boost/algorithm/string/trim.hpp>
 #include <filesystem>
-#include <fstream>
 #include <set>
 #include <string_view>
 #include <utility>
+
+#include "base/content_of.hpp"
 
 namespace diskhb::quorumd {
 
@@ -36,15 +37,9 @@ std::uint64_t hash(std::string_view text) noexcept {
     return value == 0 ? 1 : value;
 }
 
+// The kernel pads some attributes with blanks.
 std::string first_line(const fs::path& file) {
-    std::ifstream input(file);
-    std::string line;
-    std::getline(input, line);
-    const auto is_blank = [](char c) { return std::isspace(static_cast<unsigned char>(c)) != 0; };
-    while (!line.empty() && is_blank(line.back())) {
-        line.pop_back();
-    }
-    return line;
+    return boost::trim_right_copy(diskhb::first_line(file));
 }
 
 // The identifier that the device itself reports, which is the same on every host; empty if it has

@@ -76,18 +76,6 @@ fs::path above(const fs::path& device, const std::string& beginning) {
     return {};
 }
 
-std::vector<fs::path> entries_of(const fs::path& folder, const std::string& beginning) {
-    std::vector<fs::path> found;
-    std::error_code ignored;
-    for (const auto& entry : fs::directory_iterator(folder, ignored)) {
-        if (entry.path().filename().string().starts_with(beginning)) {
-            found.push_back(entry.path());
-        }
-    }
-    std::sort(found.begin(), found.end());
-    return found;
-}
-
 // The target is probed when its last reply is noop_out_interval old, and then has noop_out_timeout
 // to reply. If it does not reply, the session has recovery_tmo to recover.
 path_silence of_iscsi(const fs::path& disk, const fs::path& session) {
@@ -169,7 +157,7 @@ void add_layers(const fs::path& link, std::vector<block_layer>& found, unsigned 
     if (fs::exists(disk / "partition", error)) {
         disk = disk.parent_path();
     }
-    const auto slaves = entries_of(disk / "slaves", "");
+    const auto slaves = entries_of(disk / "slaves");
     found.push_back({disk, slaves.empty()});
     for (const auto& slave : slaves) {
         add_layers(slave, found, depth + 1);

@@ -25,13 +25,9 @@ namespace fs = std::filesystem;
 
 std::vector<std::string> names_in(const fs::path& folder, const std::string& beginning) {
     std::vector<std::string> names;
-    std::error_code ignored;
-    for (const auto& entry : fs::directory_iterator(folder, ignored)) {
-        if (auto name = entry.path().filename().string(); name.starts_with(beginning)) {
-            names.push_back(std::move(name));
-        }
+    for (const auto& entry : entries_of(folder, beginning)) {
+        names.push_back(entry.filename());
     }
-    std::sort(names.begin(), names.end());
     return names;
 }
 

@@ -6,6 +6,7 @@
 
 #include <filesystem>
 
+#include "base/content_of.hpp"
 #include "device/same_place.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/daemon/maintenance.hpp"
@@ -19,13 +20,7 @@ namespace diskhb::cli {
 namespace {
 
 // ocf:diskhb:copy can start that daemon instead of its unit.
-bool has_copy_agent() {
-    std::error_code ignored;
-    return std::ranges::any_of(
-        std::filesystem::directory_iterator("/run/resource-agents", ignored), [](const auto& each) {
-            return each.path().filename().string().starts_with("diskhb-copy-");
-        });
-}
+bool has_copy_agent() { return !entries_of("/run/resource-agents", "diskhb-copy-").empty(); }
 
 // Only root may read the authkey, but the watch can see its size.
 void look_at_authkey(setup_check_facts& input) {

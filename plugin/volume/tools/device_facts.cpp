@@ -35,11 +35,6 @@ boost::system::error_code last_error() noexcept {
     return {errno, boost::system::system_category()};
 }
 
-std::optional<struct stat> look_at(const std::string& path) {
-    struct stat facts {};
-    return stat(path.c_str(), &facts) == 0 ? std::optional(facts) : std::nullopt;
-}
-
 bool same_object(const struct stat& a, const struct stat& b) noexcept {
     if (S_ISBLK(a.st_mode) && S_ISBLK(b.st_mode)) {
         return a.st_rdev == b.st_rdev;
@@ -52,10 +47,9 @@ std::string number_text(dev_t device) { return fmt::format("{}:{}", major(device
 // "major:minor" of the device and, for a whole disk, of its partitions.
 std::vector<std::string> numbers_with_partitions(dev_t device) {
     std::vector<std::string> numbers = {number_text(device)};
-    std::error_code ignored;
-    for (const auto& entry : fs::directory_iterator("/sys/dev/block/" + numbers.front(), ignored)) {
-        if (fs::exists(entry.path() / "partition", ignored)) {
-            numbers.push_back(first_line(entry.path() / "dev"));
+    for (const auto& entry : entries_of("/sys/dev/block/" + numbers.front())) {
+        if (stat_of(entry / "partition")) {
+            numbers.push_back(first_line(entry / "dev"));
         }
     }
     return numbers;
@@ -64,7 +58,7 @@ std::vector<std::string> numbers_with_partitions(dev_t device) {
 // The source identifies the device if the mount's number is virtual (btrfs).
 std::string mount_point_of(const std::string& number) {
     for (const net::mount_facts& each : net::read_mounts("/proc/self/mountinfo")) {
-        const auto facts = each.source.starts_with('/') ? look_at(each.source) : std::nullopt;
+        const auto facts = each.source.starts_with('/') ? stat_of(each.source) : std::nullopt;
         if (number_text(each.device) == number ||
             (facts && S_ISBLK(facts->st_mode) && number_text(facts->st_rdev) == number)) {
             return each.folder;
@@ -75,30 +69,20 @@ std::string mount_point_of(const std::string& number) {
 
 bool is_swap(const struct stat& wanted) {
     return std::ranges::any_of(net::read_mounts("/proc/swaps"), [&](const net::mount_facts& each) {
-        const auto facts = look_at(each.source);
+        const auto facts = stat_of(each.source);
         return facts && same_object(*facts, wanted);
     });
-}
-
-std::string holder_of(const std::string& number) {
-    std::error_code ignored;
-    for (const auto& holder :
-         fs::directory_iterator("/sys/dev/block/" + number + "/holders", ignored)) {
-        return "/dev/" + holder.path().filename().string();
-    }
-    return {};
 }
 
 // sbd(8) does not open its devices exclusively, so O_EXCL does not detect that sbd is using a
 // device.
 bool is_open_in_sbd(const std::string& number) {
-    std::error_code ignored;
-    for (const auto& process : fs::directory_iterator("/proc", ignored)) {
-        if (first_line(process.path() / "comm") != "sbd") {
+    for (const auto& process : entries_of("/proc")) {
+        if (first_line(process / "comm") != "sbd") {
             continue;
         }
-        for (const auto& file : fs::directory_iterator(process.path() / "fd", ignored)) {
-            const auto facts = look_at(file.path());
+        for (const auto& file : entries_of(process / "fd")) {
+            const auto facts = stat_of(file);
             if (facts && S_ISBLK(facts->st_mode) && number_text(facts->st_rdev) == number) {
                 return true;
             }
@@ -112,15 +96,16 @@ std::string user_of_block_device(dev_t device) {
         if (const auto point = mount_point_of(number); !point.empty()) {
             return "mounted at " + printable(point);
         }
-        if (const auto holder = holder_of(number); !holder.empty()) {
-            return "part of " + printable(holder);
+        if (const auto holders = entries_of("/sys/dev/block/" + number + "/holders");
+            !holders.empty()) {
+            return "part of /dev/" + printable(holders.front().filename().native());
         }
         if (is_open_in_sbd(number)) {
             return "SBD uses it to fence the nodes of this cluster";
         }
         std::error_code ignored;
         const auto name = fs::read_symlink("/sys/dev/block/" + number, ignored).filename();
-        const auto facts = look_at("/dev/" + name.string());
+        const auto facts = stat_of("/dev/" + name.string());
         if (facts && is_swap(*facts)) {
             return "swap space";
         }
@@ -129,11 +114,10 @@ std::string user_of_block_device(dev_t device) {
 }
 
 std::string loop_over(const struct stat& wanted) {
-    std::error_code ignored;
-    for (const auto& entry : fs::directory_iterator("/sys/block", ignored)) {
-        const auto facts = look_at(first_line(entry.path() / "loop" / "backing_file"));
+    for (const auto& entry : entries_of("/sys/block")) {
+        const auto facts = stat_of(first_line(entry / "loop" / "backing_file"));
         if (facts && same_object(*facts, wanted)) {
-            return "/dev/" + entry.path().filename().string();
+            return "/dev/" + entry.filename().string();
         }
     }
     return {};
@@ -178,7 +162,7 @@ bool is_sbd_device(int fd) {
 }  // namespace
 
 claim::claim(const std::string& path) {
-    const auto facts = look_at(path);
+    const auto facts = stat_of(path);
     if (!facts) {
         throw volume_error(path, last_error());
     }
@@ -211,7 +195,7 @@ claim::claim(const std::string& path) {
 }
 
 std::string why_read_only(const std::string& path) {
-    const auto facts = look_at(path);
+    const auto facts = stat_of(path);
     if (facts && S_ISREG(facts->st_mode) && (facts->st_mode & 0222) == 0) {
         return "the file's permissions do not allow writing";
     }
