@@ -32,4 +32,10 @@ class crc32c {
     std::uint32_t state_ = 0xffffffff;
 };
 
+inline std::uint32_t crc32c_of(std::span<const std::byte> bytes) noexcept {
+    crc32c sum;
+    sum.update(bytes);
+    return sum.value();
+}
+
 }  // namespace diskhb

@@ -62,11 +62,7 @@ bool is_sound(const hello& content) {
 
 }  // namespace
 
-std::uint32_t crc_of(std::span<const std::byte> payload) noexcept {
-    crc32c sum;
-    sum.update(payload);
-    return sum.value();
-}
+std::uint32_t crc_of(std::span<const std::byte> payload) noexcept { return crc32c_of(payload); }
 
 std::vector<std::byte> encode_hello(const hello& content) {
     const std::string* const names[] = {&content.cluster_name, &content.from.name,

@@ -30,9 +30,7 @@ BOOST_DESCRIBE_STRUCT(record_head, (),
                       (version, boot, boot_began_ms, seen_ms, dropped_until_ms, episodes))
 
 std::string checksum_of(std::string_view text) {
-    crc32c sum;
-    sum.update(std::as_bytes(std::span(text)));
-    return fmt::format("{:08x} ", sum.value());
+    return fmt::format("{:08x} ", crc32c_of(std::as_bytes(std::span(text))));
 }
 
 std::string checked_line(const control::json& value) {

@@ -25,15 +25,9 @@ void add_missing(std::vector<Element>& to, const std::vector<Element>& more) {
     }
 }
 
-std::uint32_t hash_of(std::span<const std::byte> bytes) {
-    crc32c sum;
-    sum.update(bytes);
-    return sum.value();
-}
-
 rules::network_key key_of(const net::attached_network& network) {
     rules::network_key key;
-    key.name = static_cast<std::uint16_t>(hash_of(std::as_bytes(std::span(network.link.name))));
+    key.name = static_cast<std::uint16_t>(crc32c_of(std::as_bytes(std::span(network.link.name))));
     std::set<net::ip_prefix> subnets;
     for (const net::prefix_route& each : network.routes) {
         const net::ip_prefix& prefix = each.destination;
@@ -46,7 +40,7 @@ rules::network_key key_of(const net::attached_network& network) {
     if (network.cluster_link) {
         key.id = 1 + *network.cluster_link;
     } else if (!subnets.empty()) {
-        key.id = std::max(hash_of(std::as_bytes(std::span(subnets.begin()->address.bytes))),
+        key.id = std::max(crc32c_of(std::as_bytes(std::span(subnets.begin()->address.bytes))),
                           rules::network_key::links_most + 1);
     }
     return key;

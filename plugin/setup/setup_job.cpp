@@ -79,9 +79,7 @@ std::uint32_t paths_digest_of(const setup_wish& wish) {
         return 0;
     }
     const auto paths = daemon::command_line(wish.all_volumes());
-    crc32c sum;
-    sum.update(std::as_bytes(std::span(paths)));
-    return sum.value();
+    return crc32c_of(std::as_bytes(std::span(paths)));
 }
 
 class setup_job {

@@ -42,12 +42,6 @@ std::uint64_t us_of(std::int64_t ns) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(0, ns) / 1000);
 }
 
-std::uint32_t checksum_of(const std::vector<std::byte>& payload) {
-    crc32c sum;
-    sum.update(payload);
-    return sum.value();
-}
-
 bool all_on_network(const interconnect_state& state) {
     return std::all_of(state.others.begin(), state.others.end(),
                        [](const auto& node) { return !node.is_member || node.on_network; });
@@ -193,7 +187,7 @@ void drill_participant::take_data(const corosync::group_member& from, const dril
         return;
     }
     auto& record = found->second.record;
-    if (data.checksum != checksum_of(data.payload)) {
+    if (data.checksum != crc32c_of(data.payload)) {
         record.count_corrupt();
     } else if (data.is_last) {
         record.accept_last(data.sequence, ns_of(now));
@@ -363,7 +357,7 @@ drill_data drill_participant::make_data(bool is_last, steady_time now) const {
         each = static_cast<std::byte>(word >> 56);
         word += 0x9e3779b97f4a7c15ULL;
     }
-    data.checksum = checksum_of(data.payload);
+    data.checksum = crc32c_of(data.payload);
     return data;
 }
 

@@ -98,10 +98,8 @@ std::string step_tape::file_with(std::string head) const {
 }
 
 std::string step_tape::framed(std::string_view content) {
-    crc32c sum;
-    sum.update(std::as_bytes(std::span(content)));
-    return fmt::format("{}{} {} {:08x}\n", magic, version, content.size(), sum.value())
-        .append(content);
+    const auto sum = crc32c_of(std::as_bytes(std::span(content)));
+    return fmt::format("{}{} {} {:08x}\n", magic, version, content.size(), sum).append(content);
 }
 
 }  // namespace diskhb::ringd

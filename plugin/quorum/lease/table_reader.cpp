@@ -50,9 +50,7 @@ sighting table_reader::decode(format::slot_index slot, std::span<const std::byte
     if (decoded || decoded.error() == errc::empty_block) {
         return {};
     }
-    crc32c sum;
-    sum.update(block);
-    return {sighting::kind::unreadable, {0, sum.value()}, nullptr};
+    return {sighting::kind::unreadable, {0, crc32c_of(block)}, nullptr};
 }
 
 }  // namespace diskhb::quorumd

@@ -19,9 +19,7 @@ namespace {
 constexpr std::uint64_t layout = 0x31544e5247484400 + sizeof(kept_grant);
 
 std::uint32_t checksum(const kept_grant& grant) noexcept {
-    crc32c sum;
-    sum.update(std::as_bytes(std::span(&grant, 1)));
-    return sum.value();
+    return crc32c_of(std::as_bytes(std::span(&grant, 1)));
 }
 
 }  // namespace
