@@ -5,15 +5,13 @@
 
 #include "base/content_of.hpp"
 #include "plugin/net/address_manager.hpp"
+#include "plugin/net/netlink_reply.hpp"
 #include "plugin/net/network_use.hpp"
 #include "plugin/net/storage_use.hpp"
 #include "plugin/net/widest_routes.hpp"
 
 namespace diskhb::net {
 namespace {
-
-// An interface that has gone since the dump of the links has no entries.
-int unless_gone(int error) { return error == ENODEV || error == ENOENT ? 0 : error; }
 
 // Each bridge below the interface, with the VLAN in which it sees the interface's neighbours.
 std::map<int, std::uint16_t> bridges_below(const host_network& host, int index) {

@@ -3,6 +3,7 @@
 // dump can end, so that a part looks like the whole. Thread-safe.
 #pragma once
 
+#include <cerrno>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -12,6 +13,9 @@ struct mnl_socket;
 struct nlmsghdr;
 
 namespace diskhb::net {
+
+// An interface that has gone since the dump of the links has no entries.
+constexpr int unless_gone(int error) { return error == ENODEV || error == ENOENT ? 0 : error; }
 
 // `part` is one datagram. Returns 0 or an errno value if the reply ends in it: EINTR if the objects
 // of a dump have changed meanwhile. Skips the replies to earlier requests.

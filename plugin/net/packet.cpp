@@ -2,8 +2,9 @@
 #include "plugin/net/packet.hpp"
 
 #include <algorithm>
-#include <array>
 #include <utility>
+
+#include "plugin/net/udp_packet.hpp"
 
 namespace diskhb::net {
 
@@ -38,17 +39,13 @@ std::uint8_t byte_at(std::span<const std::byte> bytes, std::size_t offset) noexc
     return std::to_integer<std::uint8_t>(bytes[offset]);
 }
 
-std::uint16_t big_endian_at(std::span<const std::byte> bytes, std::size_t offset) noexcept {
-    return static_cast<std::uint16_t>(byte_at(bytes, offset) << 8 | byte_at(bytes, offset + 1));
-}
-
 std::optional<ip_packet> parse_ipv4(std::span<const std::byte> bytes) noexcept {
     if (bytes.size() < ipv4_header_bytes_min) {
         return std::nullopt;
     }
     const auto header_bytes = std::size_t{byte_at(bytes, 0)} % 16 * 4;
     if (header_bytes < ipv4_header_bytes_min || header_bytes > bytes.size() ||
-        big_endian_at(bytes, 2) != bytes.size()) {
+        word_at(bytes, 2) != bytes.size()) {
         return std::nullopt;
     }
     constexpr std::uint16_t more_fragments_and_offset = 0x3fff;
@@ -56,14 +53,14 @@ std::optional<ip_packet> parse_ipv4(std::span<const std::byte> bytes) noexcept {
     packet.source = address_at(bytes, 12, ip_family::v4);
     packet.destination = address_at(bytes, 16, ip_family::v4);
     packet.protocol = byte_at(bytes, 9);
-    packet.is_fragment = (big_endian_at(bytes, 6) & more_fragments_and_offset) != 0;
+    packet.is_fragment = (word_at(bytes, 6) & more_fragments_and_offset) != 0;
     packet.payload = bytes.subspan(header_bytes);
     return packet;
 }
 
 std::optional<ip_packet> parse_ipv6(std::span<const std::byte> bytes) noexcept {
     if (bytes.size() < ipv6_header_bytes ||
-        std::size_t{big_endian_at(bytes, 4)} + ipv6_header_bytes != bytes.size()) {
+        std::size_t{word_at(bytes, 4)} + ipv6_header_bytes != bytes.size()) {
         return std::nullopt;
     }
     ip_packet packet;
@@ -116,7 +113,7 @@ bool is_icmp(const ip_packet& packet) noexcept {
 // Type and code are from RFC 792 and RFC 4443.
 bool is_port_unreachable(const ip_packet& packet) noexcept {
     const std::uint16_t type_and_code = packet.source.family == ip_family::v4 ? 0x0303 : 0x0104;
-    return packet.payload.size() >= 2 && big_endian_at(packet.payload, 0) == type_and_code;
+    return packet.payload.size() >= 2 && word_at(packet.payload, 0) == type_and_code;
 }
 
 }  // namespace
@@ -164,13 +161,13 @@ std::optional<transport_header> parse_transport(std::span<const std::byte> bytes
     auto payload = packet.payload;
     bool is_first = true;
     if (packet.source.family == ip_family::v4) {
-        is_first = (big_endian_at(bytes, 6) & 0x1fff) == 0;
+        is_first = (word_at(bytes, 6) & 0x1fff) == 0;
     } else if (packet.protocol == protocol_ipv6_fragment) {
         if (payload.size() < ipv6_fragment_header_bytes) {
             return std::nullopt;
         }
         header.protocol = byte_at(payload, 0);
-        is_first = big_endian_at(payload, 2) >> 3 == 0;
+        is_first = word_at(payload, 2) >> 3 == 0;
         payload = payload.subspan(ipv6_fragment_header_bytes);
     }
     if (is_first) {
@@ -180,7 +177,7 @@ std::optional<transport_header> parse_transport(std::span<const std::byte> bytes
         if (payload.size() < udp_header_bytes) {
             return std::nullopt;
         }
-        header.udp_destination_port = big_endian_at(payload, 2);
+        header.udp_destination_port = word_at(payload, 2);
     }
     return header;
 }
@@ -198,8 +195,7 @@ packet_type classify(const ip_packet& packet, const knet_traits& knet) noexcept 
         return packet_type::bulk;
     }
     // Corosync uses the same port number at both ends of a link.
-    if (big_endian_at(packet.payload, 0) != knet.port ||
-        big_endian_at(packet.payload, 2) != knet.port) {
+    if (word_at(packet.payload, 0) != knet.port || word_at(packet.payload, 2) != knet.port) {
         return packet_type::bulk;
     }
     const bool control =

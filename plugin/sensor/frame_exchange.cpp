@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/sensor/frame_exchange.hpp"
 
-#include <cerrno>
+#include "plugin/net/netlink_reply.hpp"
 
 namespace diskhb::ringd {
 
@@ -39,8 +39,7 @@ bool frame_exchange::open_trunk(int bridge_index, const net::host_network& host)
         std::uint16_t vlan_id = 0;
         if (outward.contains(port.index)) {
             nics.push_back(port.index);
-        } else if (const int error = kernel_.find_untagged_vlan(port.index, vlan_id);
-                   error != 0 && error != ENODEV && error != ENOENT) {
+        } else if (net::unless_gone(kernel_.find_untagged_vlan(port.index, vlan_id)) != 0) {
             return false;
         } else if (vlan_id != 0) {
             of_guests.insert(vlan_id);

@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <net/if.h>
 
 #include "base/printable.hpp"
 #include "plugin/status/findings/findings.hpp"
@@ -15,7 +14,7 @@ std::string relay_firewall_warning(const control::route_status& route,
     if (!route.carried_for || route.prefixes.empty()) {
         return {};
     }
-    const auto interface = route.ring.substr(0, IFNAMSIZ - 2) + "r";  // see diskhbd(8)
+    const auto interface = ringd::route_interface_of(route.ring);
     const bool is_ipv6 = route.prefixes.front().find(':') != std::string::npos;
     const daemon::firewall_packet relayed{daemon::packet_direction::forwarded, interface,
                                           is_ipv6 ? net::ip_family::v6 : net::ip_family::v4};

@@ -25,8 +25,7 @@ struct nic_company {
 nic_company company_of(const scene& seen, const nic_sight& nic) {
     nic_company found;
     for (const way_sight& way : seen.ways) {
-        if (way.network == nic.network &&
-            (nic.node_id == seen.own_id || nic.node_id == way.node_id)) {
+        if (seen.ends_at(way, nic)) {
             found.has_ways = true;
             found.are_all_missed &= way.is_missed;
             found.are_all_lossy &= way.is_lossy;

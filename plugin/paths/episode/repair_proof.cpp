@@ -24,8 +24,7 @@ bool works_again(const scene& seen, const nic_sight& nic, episode_reason reason)
     bool has_ways = false;
     bool has_sound_way = false;
     for (const way_sight& way : seen.ways) {
-        if (way.network == nic.network &&
-            (nic.node_id == seen.own_id || nic.node_id == way.node_id)) {
+        if (seen.ends_at(way, nic)) {
             has_ways = true;
             has_sound_way |= has_no_loss(way);
         }

@@ -81,6 +81,10 @@ class scene {
     // The interface of a node on that network; without one, on the first network of Corosync.
     std::string name_on(std::uint32_t node_id, std::optional<std::size_t> network) const;
     std::optional<std::size_t> network_of_link(unsigned link) const;
+    // Whether one end of the way is this interface.
+    bool ends_at(const way_sight& way, const nic_sight& nic) const {
+        return way.network == nic.network && (nic.node_id == own_id || nic.node_id == way.node_id);
+    }
 
     const episode_input& input;
     const episode_time now;
