@@ -2,7 +2,6 @@
 #include "plugin/sites/copy_message.hpp"
 
 #include <nlohmann/json.hpp>
-#include <string_view>
 
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/daemon/control_reply.hpp"
@@ -14,24 +13,6 @@ namespace {
 using json = nlohmann::ordered_json;
 constexpr const char* request_word = "copy_request";
 constexpr const char* reply_word = "copy_reply";
-
-std::optional<std::string> text_of(const json& object, const char* key) {
-    const auto found = object.find(key);
-    if (found == object.end() || !found->is_string()) {
-        return std::nullopt;
-    }
-    return found->get<std::string>();
-}
-
-std::optional<std::uint64_t> number_of(const json& object, const char* key, std::uint64_t least,
-                                       std::uint64_t most) {
-    const auto found = object.find(key);
-    if (found == object.end() || !found->is_number_unsigned()) {
-        return std::nullopt;
-    }
-    const auto value = found->get<std::uint64_t>();
-    return value < least || value > most ? std::nullopt : std::optional(value);
-}
 
 }  // namespace
 
@@ -54,28 +35,21 @@ std::optional<copy_message> parse_copy_message(std::span<const std::byte> bytes)
     }
     const auto* const begin = reinterpret_cast<const char*>(bytes.data());
     const auto object = control::parse_json({begin, bytes.size()});
-    if (!object.is_object()) {
-        return std::nullopt;
-    }
-    const auto word = text_of(object, "diskhb");
-    const auto cluster = text_of(object, "cluster");
-    const auto from = number_of(object, "from", 1, corosync::node_id_max);
-    const auto to = number_of(object, "to", 1, corosync::node_id_max);
-    const auto link = number_of(object, "link", 0, corosync::link_count_max - 1);
-    const auto token = number_of(object, "token", 0, UINT64_MAX);
-    if (!word || (*word != request_word && *word != reply_word) || !cluster || !from || !to ||
-        !link || !token) {
-        return std::nullopt;
-    }
+    const auto read = [&](const char* key, auto& value) {
+        return object.contains(key) && control::read_json(object[key], value);
+    };
+    const auto is_node = [](std::uint32_t id) { return id != 0 && id <= corosync::node_id_max; };
+    std::string word;
     copy_message message;
-    message.is_reply = *word == reply_word;
-    message.cluster_name = *cluster;
-    message.from = static_cast<std::uint32_t>(*from);
-    message.to = static_cast<std::uint32_t>(*to);
-    message.link = static_cast<std::uint32_t>(*link);
-    message.token = *token;
-    message.error = text_of(object, "error").value_or("");
-    return message;
+    const bool is_whole = read("diskhb", word) && read("cluster", message.cluster_name) &&
+                          read("from", message.from) && read("to", message.to) &&
+                          read("link", message.link) && read("token", message.token);
+    message.is_reply = word == reply_word;
+    read("error", message.error);
+    const bool is_valid = is_whole && (message.is_reply || word == request_word) &&
+                          is_node(message.from) && is_node(message.to) &&
+                          message.link < corosync::link_count_max;
+    return is_valid ? std::optional(message) : std::nullopt;
 }
 
 copy_request_gate::seen* copy_request_gate::seen_by_path::find(std::uint64_t token) noexcept {

@@ -14,30 +14,6 @@ namespace {
 using json = nlohmann::ordered_json;
 constexpr const char* word = "route";
 
-std::optional<std::uint32_t> node_id_of(const json& object, const char* key) {
-    const auto found = object.find(key);
-    if (found == object.end() || !found->is_number_unsigned() || found->get<std::uint64_t>() == 0 ||
-        found->get<std::uint64_t>() > corosync::node_id_max) {
-        return std::nullopt;
-    }
-    return static_cast<std::uint32_t>(found->get<std::uint64_t>());
-}
-
-std::optional<std::vector<std::string>> names_of(const json& object, const char* key) {
-    const auto found = object.find(key);
-    if (found == object.end() || !found->is_array() || found->size() > routes_most) {
-        return std::nullopt;
-    }
-    std::vector<std::string> names;
-    for (const auto& name : *found) {
-        if (!name.is_string()) {
-            return std::nullopt;
-        }
-        names.push_back(name.get<std::string>());
-    }
-    return names;
-}
-
 }  // namespace
 
 std::string encode(const route_message& message) {
@@ -58,16 +34,23 @@ std::optional<route_message> parse_route_message(std::span<const std::byte> byte
     if (!object.is_object() || object.value("diskhb", json()) != word) {
         return std::nullopt;
     }
-    const auto cluster = object.find("cluster");
-    const auto from = node_id_of(object, "from");
-    const auto to = node_id_of(object, "to");
-    auto uses = names_of(object, "uses");
-    auto carries = names_of(object, "carries");
-    if (cluster == object.end() || !cluster->is_string() || !from || !to || !uses || !carries) {
-        return std::nullopt;
-    }
-    return route_message{cluster->get<std::string>(), *from, *to, std::move(*uses),
-                         std::move(*carries)};
+    const auto read = [&](const char* key, auto& value) {
+        return object.contains(key) && control::read_json(object[key], value);
+    };
+    const auto read_node = [&](const char* key, std::uint32_t& id) {
+        return read(key, id) && id != 0 && id <= corosync::node_id_max;
+    };
+    // read_json() leaves out an element that is no text.
+    const auto read_names = [&](const char* key, std::vector<std::string>& names) {
+        return read(key, names) && names.size() == object[key].size() &&
+               names.size() <= routes_most;
+    };
+    route_message message;
+    const bool is_valid = read("cluster", message.cluster_name) &&
+                          read_node("from", message.from) && read_node("to", message.to) &&
+                          read_names("uses", message.uses) &&
+                          read_names("carries", message.carries);
+    return is_valid ? std::optional(message) : std::nullopt;
 }
 
 }  // namespace diskhb::ringd
