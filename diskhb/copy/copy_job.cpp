@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <boost/describe/enum.hpp>
+#include <boost/describe/enum_to_string.hpp>
 #include <cerrno>
 #include <condition_variable>
 #include <mutex>
@@ -52,22 +54,11 @@ copier_options setup_of(const format::superblock& volume, format::slot_index slo
 
 }  // namespace
 
+BOOST_DESCRIBE_ENUM(copy_job_state, waiting_for_source, waiting_for_target, proving, copying,
+                    refused, stopped)
+
 const char* copy_job_state_name(copy_job_state state) noexcept {
-    switch (state) {
-        case copy_job_state::waiting_for_source:
-            return "waiting_for_source";
-        case copy_job_state::waiting_for_target:
-            return "waiting_for_target";
-        case copy_job_state::proving:
-            return "proving";
-        case copy_job_state::copying:
-            return "copying";
-        case copy_job_state::refused:
-            return "refused";
-        case copy_job_state::stopped:
-            break;
-    }
-    return "stopped";
+    return boost::describe::enum_to_string(state, "stopped");
 }
 
 class copy_job::implementation : public std::enable_shared_from_this<implementation> {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "format/features.hpp"
 
+#include <boost/describe/enum.hpp>
+#include <boost/describe/enum_to_string.hpp>
+
 #include "format/program_version.hpp"
 
 namespace diskhb::format {
@@ -36,22 +39,12 @@ std::uint64_t quorum_features() noexcept {
     return bit_of(node_feature::succession) | test_features();
 }
 
+BOOST_DESCRIBE_ENUM(node_feature, set_datagrams, daemon_messages, notes, succession, merged_packets,
+                    test)
+
 std::string feature_name(unsigned bit) {
-    switch (static_cast<node_feature>(bit)) {
-        case node_feature::set_datagrams:
-            return "set_datagrams";
-        case node_feature::daemon_messages:
-            return "daemon_messages";
-        case node_feature::notes:
-            return "notes";
-        case node_feature::succession:
-            return "succession";
-        case node_feature::merged_packets:
-            return "merged_packets";
-        case node_feature::test:
-            return "test";
-    }
-    return "bit_" + std::to_string(bit);
+    const auto unknown = "bit_" + std::to_string(bit);
+    return boost::describe::enum_to_string(static_cast<node_feature>(bit), unknown.c_str());
 }
 
 std::vector<std::string> feature_names(std::uint64_t features) {

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
+#include <boost/algorithm/string/case_conv.hpp>
 #include <cstdlib>
 #include <iterator>
 #include <sstream>
@@ -269,10 +269,7 @@ std::vector<firewall_table> parse_iptables(const std::string& program, const std
         } else if (line.starts_with(':')) {  // ":CHAIN POLICY"; the policy is "-" without a hook
             auto& chain = tables.back().chains[words[0].substr(1)];
             chain.drops_by_default = words[1] == "DROP";
-            chain.hook = words[1] == "-" ? "" : words[0].substr(1);
-            std::ranges::transform(chain.hook, chain.hook.begin(), [](unsigned char c) {
-                return static_cast<char>(std::tolower(c));
-            });
+            chain.hook = words[1] == "-" ? "" : boost::to_lower_copy(words[0].substr(1));
         }
     }
     return tables;

@@ -120,24 +120,17 @@ bool is_port_unreachable(const ip_packet& packet) noexcept {
 
 address_table::address_table(const ip_address& own, std::vector<entry> peers)
     : own_(own), by_address_(std::move(peers)), by_node_(by_address_) {
-    std::sort(by_address_.begin(), by_address_.end(),
-              [](const entry& a, const entry& b) { return a.address < b.address; });
-    std::sort(by_node_.begin(), by_node_.end(),
-              [](const entry& a, const entry& b) { return a.node_id < b.node_id; });
+    std::ranges::sort(by_address_, {}, &entry::address);
+    std::ranges::sort(by_node_, {}, &entry::node_id);
 }
 
 std::uint32_t address_table::node_of(const ip_address& address) const noexcept {
-    const auto found = std::lower_bound(by_address_.begin(), by_address_.end(), address,
-                                        [](const entry& candidate, const ip_address& wanted) {
-                                            return candidate.address < wanted;
-                                        });
+    const auto found = std::ranges::lower_bound(by_address_, address, {}, &entry::address);
     return found != by_address_.end() && found->address == address ? found->node_id : 0;
 }
 
 const ip_address* address_table::address_of(std::uint32_t node_id) const noexcept {
-    const auto found = std::lower_bound(
-        by_node_.begin(), by_node_.end(), node_id,
-        [](const entry& candidate, std::uint32_t wanted) { return candidate.node_id < wanted; });
+    const auto found = std::ranges::lower_bound(by_node_, node_id, {}, &entry::node_id);
     return found != by_node_.end() && found->node_id == node_id ? &found->address : nullptr;
 }
 

@@ -6,7 +6,8 @@
 #include <netinet/tcp.h>
 
 #include <algorithm>
-#include <charconv>
+#include <boost/algorithm/hex.hpp>
+#include <iterator>
 #include <sstream>
 
 #include "base/content_of.hpp"
@@ -80,15 +81,12 @@ void add_mounted_servers(const mount_facts& mount, std::set<ip_address>& found) 
 }
 
 // Of the family `none` if the text is no address.
-ip_address address_in_hex(const std::string& text) {
-    std::vector<std::uint8_t> bytes(text.size() / 2);
-    for (std::size_t index = 0; index < bytes.size(); ++index) {
-        const char* const first = &text[2 * index];
-        if (std::from_chars(first, first + 2, bytes[index], 16).ptr != first + 2) {
-            return {};
-        }
-    }
+ip_address address_in_hex(const std::string& text) try {
+    std::vector<std::uint8_t> bytes;
+    boost::algorithm::unhex(text, std::back_inserter(bytes));
     return make_ip_address(bytes);
+} catch (const boost::algorithm::hex_decode_error&) {
+    return {};
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
-#include <cctype>
+#include <boost/algorithm/string/case_conv.hpp>
 #include <charconv>
 #include <cstdlib>
 
@@ -17,12 +17,6 @@ namespace diskhb::cli {
 namespace {
 
 constexpr std::string_view units = "KMGT";
-
-std::string lower(std::string text) {
-    std::ranges::transform(text, text.begin(),
-                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    return text;
-}
 
 // The exponent of two for a size suffix, for example 10 for "k"; 0 for "b" or an empty suffix, -1
 // for an invalid one.
@@ -34,7 +28,7 @@ int suffix_shift(const std::string& suffix) {
     if (!rest.empty() && rest != "b" && rest != "ib") {
         return -1;
     }
-    const auto unit = lower(std::string(units)).find(suffix[0]);
+    const auto unit = boost::to_lower_copy(std::string(units)).find(suffix[0]);
     return unit == std::string::npos ? -1 : static_cast<int>(unit + 1) * 10;
 }
 
@@ -53,7 +47,7 @@ std::uint64_t parse_size(const std::string& option, const std::string& text) {
     std::uint64_t number = 0;
     const char* const end = text.data() + text.size();
     const auto [rest, problem] = std::from_chars(text.data(), end, number);
-    const int shift = suffix_shift(lower(std::string(rest, end)));
+    const int shift = suffix_shift(boost::to_lower_copy(std::string(rest, end)));
     if (problem != std::errc{} || shift < 0 || std::countl_zero(number) < shift) {
         throw setup_error(
             exit_usage,
