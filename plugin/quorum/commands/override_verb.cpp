@@ -25,11 +25,6 @@ class overrider {
         : command_(command),
           config_(quorumd::read_quorum_config(command.config, quorumd::real_quorum_host())),
           status_(ask_status<control::quorum_daemon_status>(command.socket)) {
-        if (!status_.succession) {
-            throw setup_error(exit_failed,
-                              "the running diskhb-quorumd is too old for this; run systemctl "
-                              "restart diskhb-quorumd");
-        }
         for (const auto& word : command.powered_off) {
             if (std::ranges::count(request_.powered_off, id_of(word)) == 0) {
                 request_.powered_off.push_back(id_of(word));
