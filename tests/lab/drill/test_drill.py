@@ -283,8 +283,7 @@ def drill(lab, report):
     killed(lab, report, stream)
     breaks_in_the_middle(lab, report, stream)
     verdict = stream.stop()
-    report.check_unshaken(verdict, "beside all drills")
-    report.check_exact(verdict, "beside all drills")
+    report.check_undisturbed(verdict, "beside all drills")
     for node in lab.nodes:
         report.check(not has_table(node), f"{node.name}: the table is still there")
 

@@ -100,6 +100,11 @@ class Report:
             self.measured(f"{what}: {key.replace('_', ' ')}", verdict[key])
             check(verdict[key] == 0, f"{what}: {verdict[key]} {key.replace('_', ' ')}")
 
+    def check_undisturbed(self, verdict, what="CPG stream"):
+        """Checks both of these."""
+        self.check_unshaken(verdict, what)
+        self.check_exact(verdict, what)
+
     def expect_within(self, what, took_ms, expected_ms, since=None, until=None):
         """Checks a promised time. It is slow above expected_ms, and fails above twice that, unless
         the machine stalled during the wait. The wait lasted from `since` to `until`, in
@@ -176,8 +181,7 @@ def check_recovered(lab, report, stream, network_downs):
     report.step("cut: the ring carries again")
     cut_for(lab, stream, "all", 5)
     verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(verdict)
     report.expect_gap(verdict, detection_ms(lab) + 1000)
 
 

@@ -118,9 +118,7 @@ def body(lab, report):
     for node in lab.nodes:
         report.check(node.log_text(CONF) == conf, f"{node.name} has this corosync.conf: {node.log_text(CONF)}")
         report.check("dhb" not in shell(node, "ip link"), f"{node.name} still has a ring interface")
-    verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(stream.stop())
     report.check(pacemaker.all_online() and not pacemaker.fenced(), "a node is offline or was fenced")
 
 

@@ -135,9 +135,7 @@ def remove(administrator, before):
     for node in [*lab.nodes, first]:
         node.run(REMOVE, timeout_s=600)
     stream.run_for(2)
-    verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(stream.stop())
     for node in lab.nodes:
         now = state_of(node)
         for key, value in before[node.id].items():

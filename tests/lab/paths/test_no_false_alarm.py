@@ -37,8 +37,7 @@ def no_false_alarm(lab, report):
         report.check("acknowledges none" not in node.log_text("/var/log/diskhbd.log"), f"{node.name} has missed the receipts")
         report.measured(f"{node.name}: packets acknowledged, lost, copied",
                         [sum(path[f"packets_{what}"] for path in paths(node).values()) for what in ("acknowledged", "lost", "copied")])
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(verdict)
 
 
 seconds = int(sys.argv[1]) if len(sys.argv) > 1 else 1800 if SOAK else 60

@@ -62,9 +62,7 @@ def on_the_holder(lab, report):
     turn([holder], "off")
     report.check(holder.device().votes and lab.is_connected(holder, 1), "off has returned too early")
     turn(lab.nodes, "on")
-    verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(stream.stop())
     for node in lab.nodes:
         events = node.log_text("/var/log/watch.log").splitlines()[1:]
         report.check(not events, f"the watch of {node.name} reports {events}")

@@ -23,8 +23,7 @@ def cuts(lab, report):
         cut_for(lab, stream, what, SECONDS)
     ring_downs = lab.downs(1) - ring_downs
     verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(verdict)
     report.expect_gap(verdict, detection_ms(lab) + 1000)
     report.measured("how often the ring's links went down", ring_downs)
     report.check(ring_downs == 0, f"the ring's links went down {ring_downs} times")

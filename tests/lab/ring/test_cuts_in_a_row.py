@@ -14,8 +14,7 @@ def cuts_in_a_row(lab, report):
         cut_for(lab, stream, "all", 4)
     verdict = stream.stop()
     report.measured("cuts", CUTS)
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(verdict)
     report.expect_gap(verdict, detection_ms(lab) + 1000)
 
 

@@ -41,8 +41,7 @@ def flood(lab, report):
     flaps = lab.downs(1) - downs
     report.measured("how often the ring's links went down", flaps)
     report.check(flaps == 0, f"the ring's links went down {flaps} times")
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(verdict)
     lab.heal()
     wait_link(lab, 0, True, 30)
 

@@ -63,9 +63,7 @@ def format_1(lab, report):
     settle(lab, stream)
     report.check("has format 2" in node.run(upgrade).stdout, "a second upgrade is no success")
     cut_for(lab, stream, "all", 5)
-    verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(stream.stop())
 
 
 config.CLUSTER = KEPT["cluster"]

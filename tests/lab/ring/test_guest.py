@@ -20,9 +20,7 @@ def check_at_most(report, what, value, most):
 def rates_of_stream(lab, report, **options):
     stream = Stream(lab, **options).start()
     found = cost.rates(lab.nodes, lambda: stream.run_for(SECONDS))
-    verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(stream.stop())
     return found
 
 

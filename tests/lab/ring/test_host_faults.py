@@ -75,8 +75,7 @@ def slewed_clock(lab, report):
         verdict = stream.stop()
         report.measured("frames dropped as expired", dropped)
         report.check(dropped == 0, f"{dropped} frames were dropped as expired")
-        report.check_unshaken(verdict)
-        report.check_exact(verdict)
+        report.check_undisturbed(verdict)
         lab.heal()
         wait_link(lab, 0, True, 30)
 
@@ -126,9 +125,7 @@ def hung_driver(lab, report):
     report.check("answers netlink requests again" in log and "repaired" not in log and "taken down" not in log, log)
     waits = [float(wait) for wait in re.findall(r"netlink request for ([\d.]+) s", log)]
     report.check(waits and min(waits) >= 2, f"a driver is blamed after {waits} s, which a busy processor causes as well")
-    verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(stream.stop())
 
     report.step("diskhbd itself hangs")
     began = time.monotonic()

@@ -184,8 +184,7 @@ def follow_readme(lab, report):
     settle(lab, stream)
     cut_for(lab, stream, "all", 5)
     verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(verdict)
     report.expect_gap(verdict, detection_ms(lab) + 1000)
     last_man_stands(lab, report)
 

@@ -38,8 +38,7 @@ def ring_stall(lab, report):
     report.check(dropped > 0, "nothing became old: the stall was none")
     report.measured("how often the ring's links went down", flaps)
     report.check(flaps == 0, f"the ring's links went down {flaps} times")
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(verdict)
     # Totem resends a lost token after the token timeout / (retransmits + 0.2), at worst twice.
     report.expect_gap(verdict, STALL_S * 1000 + 1500)
     lab.heal()

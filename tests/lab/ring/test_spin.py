@@ -41,16 +41,14 @@ def spin(lab, report):
                         f"{verdict['sent'] / verdict['seconds']:.0f}, {verdict['longest_gap_ms']}")
         gaps_ms.append(verdict["longest_gap_ms"])
         if not IS_CONTROL:
-            report.check_unshaken(verdict)
-            report.check_exact(verdict)
+            report.check_undisturbed(verdict)
     write_ms = max(node.ring_status()["write_latency_us_p99"] for node in lab.nodes) / 1000
     if IS_CONTROL:
         report.measured("writes, p99 [ms]", f"{write_ms:.0f}")
         report.check(max(gaps_ms) > HELD_UP_MS, "the flood does not hold up ordinary threads")
         return
     verdict = witness.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(verdict)
     report.expect_within("writes, p99", write_ms, WRITE_MS, report.began)
     flaps = lab.downs(1) - downs
     report.check(flaps == 0, f"the ring's links went down {flaps} times")

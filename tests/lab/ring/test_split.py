@@ -24,8 +24,7 @@ def split(lab, report):
     stream = Stream(lab, rate=RATE, size=1024).start()
     stream.run_for(5)
     verdict = stream.stop()
-    report.check_unshaken(verdict, "after the merge")
-    report.check_exact(verdict, "after the merge")
+    report.check_undisturbed(verdict, "after the merge")
 
 
 run("split", split, volume="nbd")

@@ -142,9 +142,7 @@ def volume_replaced(lab, report):
     counters = [node.ring_counters() for node in lab.nodes]
     report.measured("times a change was noticed, by node",
                     ", ".join(str(each["volume_changes"]) for each in counters))
-    verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(stream.stop())
 
 
 run("volume_replaced", volume_replaced, volume="loop4k", volume_bytes=VOLUME_BYTES)

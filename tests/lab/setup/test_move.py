@@ -28,9 +28,7 @@ def body(lab, report):
         used = {each["volume"] for each in node.daemon_status()["rings"]} | {each["path"] for each in node.quorumd_status()["volumes"]}
         report.check(used == {new.device}, f"{node.name} uses {used}")
         report.check(node.ring_status()["seal_key_id"] not in (0, key_id), f"{node.name} has no new key")
-    verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(stream.stop())
 
 
 run("setup_move", body, kind=PlainLab, nodes=2)

@@ -120,9 +120,7 @@ def body(lab, report):
     if report.problems:
         return
     text += typed(report, node, "drill")
-    verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(stream.stop())
     report.measured("lines of output", len(text.splitlines()))
     report.check(len(text.splitlines()) <= LINES_MAX, f"{len(text.splitlines())} lines")
     report.check(not re.search(r"(?i)\b(error|warning|failed|unsafe)\b", text), "the output has an error")

@@ -94,9 +94,7 @@ def copies(lab, report):
     else:
         snapshots(lab, report)
     lab.wait_whole(60)
-    verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(stream.stop())
 
 
 def script(lab, report):

@@ -86,9 +86,7 @@ def deadline(lab, report):
                    f"the end of it in the log of {node.name}", 0.01)
     lab.heal("all")
     wait_link(lab, 0, True, 30)
-    verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(stream.stop())
 
 
 run("sites_deadline", deadline, kind=Sites, nodes=2, has_delay_filter=True, far_options=OPTIONS)

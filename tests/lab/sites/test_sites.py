@@ -39,8 +39,7 @@ def sites(lab, report):
     lab.heal("all")
     wait_link(lab, 0, True, 30)
     verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(verdict)
     report.expect_gap(verdict, detection_ms(lab) + 2000 + TURNS * TURN_MS)
 
     report.step("cut the replication network")

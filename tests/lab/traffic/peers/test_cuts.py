@@ -95,8 +95,7 @@ def cuts(lab, report):
         routed = json.loads(peers.diskhb(node, "status", "--json").stdout)["rings"][0]["routed"]
         report.check(routed["dropped_cluster_address"] == 0, f"the kernel of {node.name} led knet's packets into the ring")
     verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(verdict)
     report.expect_gap(verdict, detection_ms(lab) + 1000)
     control(lab, report, streams)
     errors = streams.stop()

@@ -221,8 +221,7 @@ def flood(lab, report):
     report.check(not errors, f"connections were lost or damaged: {errors}")
     verdict = stream.stop()
     report.check(lab.downs(1) == downs, "the ring's link went down")
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(verdict)
     report.expect_gap(verdict, lab.timers["link1_ping_timeout"] / 4)
 
 

@@ -48,9 +48,7 @@ def body(lab, report):
         check(received == content, f"not the bytes of the file: {error.decode()}")
     lab.heal()
     wait_way(client, "gateway")
-    verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(stream.stop())
 
 
 run("browsing", body, kind=DefaultLab)

@@ -93,9 +93,7 @@ def routes_cluster(lab, report):
     users[0].start_diskhbd()
     stream.run_for(2)
     report.check(lab.downs(0) == downs, "a stop and a start of diskhbd cost a link of the network")
-    verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(stream.stop())
 
 
 run("routes_cluster", routes_cluster, nodes=3, ring_options=ROUTE)

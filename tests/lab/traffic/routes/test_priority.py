@@ -82,9 +82,7 @@ def priority(lab, report):
     report.check(flaps == 0, f"the ring's links went down {flaps} times")
     members = [node.members() for node in lab.nodes]
     report.check(all(each == [1, 2, 3] for each in members), f"the membership is {members}")
-    verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(stream.stop())
     lab.heal()
     wait_link(lab, 0, True, 30)
 

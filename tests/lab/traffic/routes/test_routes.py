@@ -182,9 +182,7 @@ def routes(lab, report):
     browsing.browse(f"{https}/index.html", "Chromium over the ring, HTTPS")
     carried = browsing.status(lab.node("n2"))["internet"]["carried_for"]
     report.check(all(each["now"] for each in carried), f"n2 does not say that it carries: {carried}")
-    verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(stream.stop())
     check_refusals(browsing)
     check_what_is_left(browsing)
     lab.heal("all")

@@ -76,9 +76,7 @@ def body(lab, report):
         shell(node, f"sed -i '$!d' {KEY} && diskhbd --check && diskhb-quorumd --check")
         report.check(not seal_findings(node), f"{node.name}: {seal_findings(node)}")
         report.check("vote withdrawn" not in node.log_text("/var/log/diskhb-quorumd.log"), f"{node.name} lost its vote")
-    verdict = stream.stop()
-    report.check_unshaken(verdict)
-    report.check_exact(verdict)
+    report.check_undisturbed(stream.stop())
 
 
 run("seal_move", body, kind=PlainLab, nodes=2, volume="tmpfs", sealed=False)
