@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A helper for tests of the errors that configuration parsers report.
+// Helpers for tests of the errors that configuration parsers report.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -23,6 +23,13 @@ std::string config_error_of(Parse parse, int exit_code = exit_config) {
         return error.what();
     }
     return "no error";
+}
+
+// The text with another value in the first place that has `what`.
+inline std::string replaced(std::string text, const std::string& what, const std::string& with) {
+    const auto at = text.find(what);
+    EXPECT_NE(at, std::string::npos) << what;
+    return text.replace(at, what.size(), with);
 }
 
 inline std::vector<std::string> texts_of(const std::vector<finding>& found,

@@ -15,6 +15,7 @@ namespace {
 
 using std::chrono::microseconds;
 using std::chrono::milliseconds;
+using test::replaced;
 using testing::HasSubstr;
 
 constexpr const char* two_links = R"(
@@ -66,12 +67,6 @@ std::string error_of(const std::string& text, const std::string& conf = two_link
 
 // The error of the smallest configuration with one more line, which is line 4 of the file.
 std::string error_of_line(const std::string& line) { return error_of(smallest + line + "\n"); }
-
-std::string replaced(std::string text, const std::string& what, const std::string& with) {
-    const auto at = text.find(what);
-    EXPECT_NE(at, std::string::npos);
-    return text.replace(at, what.size(), with);
-}
 
 TEST(ring_scheduling, is_realtime_by_default_only_beside_a_realtime_corosync_on_two_processors) {
     const auto priority = [](const std::string& value, unsigned processors,

@@ -60,12 +60,7 @@ TEST(batch, is_written_in_whole_blocks) {
 
 TEST(batch, rejects_every_single_bit_flip) {
     const auto counted = samples::flip_every_bit(sample_batch(), 0, 4096, decoded);
-    const samples::tally expected = {{"bad_magic", 64},
-                                     {"other_version", 16},
-                                     {"malformed", 1},
-                                     {"truncated", 31},
-                                     {"torn", 4096 * 8 - 112}};
-    EXPECT_EQ(counted, expected);
+    EXPECT_EQ(counted, samples::after_each_flip(4096));
 }
 
 TEST(batch, rejects_every_single_bit_flip_of_its_header_in_a_longer_read) {
@@ -276,12 +271,8 @@ TEST(batch, survives_every_value_in_every_field) {
 }
 
 TEST(batch, is_never_accepted_after_modification) {
-    samples::random_edits random;
-    SCOPED_TRACE(random.seed_line());
     const bytes sealed = samples::batch(volume, identity(), samples::frames({300, 6000, 1}));
-    for (int round = 0; round < 5000; ++round) {
-        ASSERT_NE(decoded(random.edit(sealed)), "accepted");
-    }
+    samples::expect_no_edit_to_pass(sealed, 5000, decoded);
 }
 
 TEST(batch, forged_by_its_writer_is_refused_or_harmless) {

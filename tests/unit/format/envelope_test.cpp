@@ -113,14 +113,7 @@ TEST(envelope, detects_a_block_that_was_never_written) {
 
 TEST(envelope, rejects_every_single_bit_flip) {
     const auto counted = samples::flip_every_bit(sample_block(), 0, 512, unsealed);
-    // If the flipped bit is in the length field, the length changes from 512 to 0, or it exceeds
-    // the length of the block.
-    const samples::tally expected = {{"bad_magic", 64},
-                                     {"other_version", 16},
-                                     {"malformed", 1},
-                                     {"truncated", 31},
-                                     {"torn", 512 * 8 - 112}};
-    EXPECT_EQ(counted, expected);
+    EXPECT_EQ(counted, samples::after_each_flip(512));
 }
 
 TEST(envelope, rejects_every_truncation) {

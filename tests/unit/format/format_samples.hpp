@@ -192,6 +192,16 @@ inline tally flip_every_bit(bytes block, std::size_t from, std::size_t to, const
     return counted;
 }
 
+// The verdicts on each flipped bit of a whole block of this size. In the length field, one makes
+// the length 0, and the others exceed the block.
+inline tally after_each_flip(int block_bytes) {
+    return {{"bad_magic", 64},
+            {"other_version", 16},
+            {"malformed", 1},
+            {"truncated", 31},
+            {"torn", block_bytes * 8 - 112}};
+}
+
 // Truncates the block to every shorter length and counts the verdicts. Each copy is an exact
 // allocation, so that AddressSanitizer detects reads beyond its end.
 inline tally truncate_everywhere(const bytes& block, const judge& decide) {
@@ -254,6 +264,14 @@ class random_edits {
     unsigned seed_;
     std::mt19937 generator_;
 };
+
+inline void expect_no_edit_to_pass(const bytes& block, int rounds, const judge& decide) {
+    random_edits random;
+    SCOPED_TRACE(random.seed_line());
+    for (int round = 0; round < rounds; ++round) {
+        ASSERT_NE(decide(random.edit(block)), "accepted");
+    }
+}
 
 inline std::string hex(std::span<const std::byte> content) {
     static constexpr char digits[] = "0123456789abcdef";

@@ -74,12 +74,7 @@ TEST(quorum_block, survives_a_round_trip_in_every_node_state) {
 
 TEST(quorum_block, rejects_every_single_bit_flip) {
     const auto counted = samples::flip_every_bit(sample_block(), 0, 4096, decoded);
-    const samples::tally expected = {{"bad_magic", 64},
-                                     {"other_version", 16},
-                                     {"malformed", 1},
-                                     {"truncated", 31},
-                                     {"torn", 4096 * 8 - 112}};
-    EXPECT_EQ(counted, expected);
+    EXPECT_EQ(counted, samples::after_each_flip(4096));
 }
 
 TEST(quorum_block, rejects_every_truncation) {

@@ -65,12 +65,7 @@ TEST(superblock, may_be_decoded_from_a_longer_buffer) {
 
 TEST(superblock, rejects_every_single_bit_flip) {
     const auto counted = samples::flip_every_bit(sample_block(), 0, 4096, decoded);
-    const samples::tally expected = {{"bad_magic", 64},
-                                     {"other_version", 16},
-                                     {"malformed", 1},
-                                     {"truncated", 31},
-                                     {"torn", 4096 * 8 - 112}};
-    EXPECT_EQ(counted, expected);
+    EXPECT_EQ(counted, samples::after_each_flip(4096));
 }
 
 TEST(superblock, rejects_every_truncation) {
@@ -178,12 +173,7 @@ TEST(superblock, survives_every_value_in_every_field) {
 }
 
 TEST(superblock, is_never_accepted_after_modification) {
-    samples::random_edits random;
-    SCOPED_TRACE(random.seed_line());
-    const bytes block = sample_block();
-    for (int round = 0; round < 2000; ++round) {
-        ASSERT_NE(decoded(random.edit(block)), "accepted");
-    }
+    samples::expect_no_edit_to_pass(sample_block(), 2000, decoded);
 }
 
 TEST(superblock, shows_its_uuid_as_text) {

@@ -3,6 +3,7 @@
 #include "plugin/quorum/findings/quorum_check.hpp"
 #include "plugin/quorum/keys/sbd_settings.hpp"
 #include "plugin/quorum/lease/volume_agreement.hpp"
+#include "support/config_error.hpp"
 #include "support/source_path.hpp"
 
 #include <gmock/gmock.h>
@@ -24,11 +25,7 @@ std::string file(const std::string& name) {
     return {std::istreambuf_iterator<char>(input), {}};
 }
 
-std::string replaced(std::string text, const std::string& what, const std::string& with) {
-    const auto at = text.find(what);
-    EXPECT_NE(at, std::string::npos) << what;
-    return text.replace(at, what.size(), with);
-}
+using test::replaced;
 
 // The example files as read on node1, with a suitable volume.
 class quorum_check_of : public testing::Test {

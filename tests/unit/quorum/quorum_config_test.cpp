@@ -14,6 +14,7 @@
 namespace diskhb::quorumd::quorum_config_tests {
 namespace {
 
+using test::replaced;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
@@ -65,12 +66,6 @@ quorum_host host_with(const std::string& conf, const std::string& sbd = "") {
          },
          [](const std::string& text, net::ip_preference) { return net::parse_ip_address(text); }},
         [sbd] { return watchdog_of(sbd); }};
-}
-
-std::string replaced(std::string text, const std::string& what, const std::string& with) {
-    const auto at = text.find(what);
-    EXPECT_NE(at, std::string::npos) << what;
-    return text.replace(at, what.size(), with);
 }
 
 quorum_config parse(const std::string& text = smallest, const std::string& conf = four_nodes,
