@@ -5,7 +5,6 @@
 
 #include <cerrno>
 #include <ctime>
-#include <filesystem>
 
 #include "base/content_of.hpp"
 #include "base/crc32c.hpp"
@@ -31,9 +30,7 @@ BOOST_DESCRIBE_STRUCT(record_head, (),
                       (version, boot, boot_began_ms, seen_ms, dropped_until_ms, episodes))
 
 std::string checksum_of(std::string_view text) {
-    crc32c sum;
-    sum.update(std::as_bytes(std::span(text)));
-    return fmt::format("{:08x} ", sum.value());
+    return fmt::format("{:08x} ", crc32c_of(std::as_bytes(std::span(text))));
 }
 
 std::string checked_line(const control::json& value) {
@@ -65,12 +62,8 @@ std::string loss_text(const std::string& path, const std::string& fault) {
 
 // A reset between the creation of a new file and its renaming leaves it behind.
 void remove_unfinished_records(const std::string& folder) {
-    std::error_code error;
-    for (std::filesystem::directory_iterator each(folder, error), end; !error && each != end;
-         each.increment(error)) {
-        if (each->path().filename().string().starts_with(fmt::format(".{}.", record_file_name))) {
-            (void)unlink(each->path().c_str());
-        }
+    for (const auto& each : entries_of(folder, fmt::format(".{}.", record_file_name))) {
+        (void)unlink(each.c_str());
     }
 }
 
