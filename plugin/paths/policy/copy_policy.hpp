@@ -49,13 +49,15 @@ class copy_policy {
     void take(const receipt& answer, time now) noexcept;
     // This host has stalled, and so may have the packets: their wait begins again.
     void excuse(time now) noexcept { excused_at_ = now; }
-    // Call after each take(), and while is_waiting().
+    // Call after each take(), and again and again from due_at() on.
     void step(time now) noexcept;
     // The next packet to copy, if any. None is returned twice.
     std::optional<sent_packet> next_copy(time now) noexcept;
 
-    bool is_waiting(time now) const noexcept {
-        return !open_.empty() && !is_too_old(open_.back(), now);
+    // Halfway through the wait, so that the caller can notice its own stall before the end.
+    time due_at(time now) const noexcept {
+        return open_.empty() || is_too_old(open_.back(), now) ? time::max()
+                                                              : open_.front().at + wait_ / 2;
     }
     // Since the last call.
     flow_tally take_tally() noexcept { return std::exchange(tally_, {}); }

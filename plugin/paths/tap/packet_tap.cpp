@@ -21,9 +21,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// The least time between two turns: while copies flow, and otherwise.
+// The time between two turns: while copies flow, while a receipt is late, and in a flood.
 constexpr auto prompt_pause = 1ms;
 constexpr auto calm_pause = 5ms;
+constexpr auto flood_pause = tapped_flow::receipt_interval;
 constexpr auto prompt_time = 1s;
 constexpr auto idle_wait = 100ms;
 // A turn that is this late shows a stall of the thread, or of the whole host.
@@ -170,6 +171,7 @@ bool packet_tap::read_log() {
             emptied_at_ = now;
             return true;
         }
+        ++batches_;
     }
     return false;
 }
@@ -223,16 +225,26 @@ void packet_tap::step(time now) {
     log_.set_prompt(now < prompt_until_);
 }
 
+// A wake-up costs as much as dozens of packets. So the turns have a fixed pace while packets keep
+// coming, and otherwise only a packet or a deadline begins one.
 void packet_tap::wait(time now) {
-    const std::chrono::milliseconds pause = now < prompt_until_ ? prompt_pause : calm_pause;
-    if (std::ranges::any_of(flows_, [now](const auto& each) { return each.is_waiting(now); })) {
+    time due = time::max();
+    for (const tapped_flow& each : flows_) {
+        due = std::min(due, each.due_at(now));
+    }
+    const unsigned batches = std::exchange(batches_, 0);
+    const bool is_prompt = now < prompt_until_;
+    if (due != time::max() && (is_prompt || batches > 1 || due <= now + calm_pause)) {
+        const bool is_flood = batches > flows_.size() + 1;  // more than a receipt from each
+        const time pause = is_prompt ? prompt_pause : is_flood ? flood_pause : calm_pause;
         due_at_ = now + pause;
         std::this_thread::sleep_for(pause);
         return;
     }
-    due_at_ = now + idle_wait;
+    due_at_ = std::min(due, now + idle_wait);
     pollfd readable{log_.fd(), POLLIN, 0};
-    (void)poll(&readable, 1, static_cast<int>(idle_wait.count()));
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(due_at_ - now);
+    (void)poll(&readable, 1, static_cast<int>(left.count()));
 }
 
 }  // namespace diskhb::ringd

@@ -46,6 +46,7 @@ class packet_tap {
     std::vector<tapped_flow> flows_;
     std::map<const running_ring*, copy_budget> budgets_;
     std::size_t turn_ = 0;
+    unsigned batches_ = 0;  // read since the last wait
     unsigned table_attempts_ = 0;
     bool has_overflowed_ = false;
     std::uint64_t copies_received_ = 0;

@@ -57,7 +57,11 @@ class tapped_flow {
 
     // Returns whether it has copied a packet.
     bool step(const packet_log& log, copy_budget& budget, time now);
-    bool is_waiting(time now) const noexcept { return book_.has_news() || policy_.is_waiting(now); }
+    // From when on step() is needed even if no packet comes; time::max() for never.
+    time due_at(time now) const noexcept {
+        return std::min(book_.has_news() ? receipt_at_ + receipt_interval : time::max(),
+                        policy_.due_at(now));
+    }
     void add_to(flow_report& report) noexcept;
 
   private:

@@ -180,6 +180,19 @@ TEST_F(copied_flow, takes_neither_lost_receipts_nor_a_blind_receiver_for_lost_pa
     EXPECT_GE(verdict().unanswered, 49U);
 }
 
+TEST(copy_policy, is_due_before_a_packet_is_overdue_and_never_after_its_receipt) {
+    constexpr copy_policy::time never = copy_policy::time::max();
+    copy_policy policy;
+    EXPECT_EQ(policy.due_at(1s), never);
+    policy.take({1s, 0, 7, 128, true});
+    policy.take({1015ms, 0, 8, 128, true});
+    EXPECT_EQ(policy.due_at(1015ms), 1020ms);
+    EXPECT_EQ(policy.due_at(2s), never) << "both are too old for a copy";
+    policy.take(ringd::receipt{.count = 2, .marks = {7, 8}}, 1018ms);
+    policy.step(1018ms);
+    EXPECT_EQ(policy.due_at(1018ms), never);
+}
+
 TEST_F(copied_flow, copies_no_ping) {
     is_data_ = false;
     run(1s);
