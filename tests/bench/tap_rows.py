@@ -89,5 +89,8 @@ def tap(options, raw):
         yield report.compared("20 messages/s: I/O, against no copies", "file", with_copies, without, "{:.1f}/s", most=1.1)
         _set_copies(lab, True)
         pauses = raw["pauses_s"] = [_pause_in_flood_s(lab) for _ in range(turns)]
+        # A node sends only while it has the token, so no pause can be shorter than a rotation.
+        rotations = [flood(each, SIZES[0], 4.5, spin=False)["longest_gap_ms"] / 1000 for each in (lab, control)]
+        yield report.row("no fault in the flood: longest pause", "file", *(f"{each:.2f} s" for each in rotations), [], "", None)
         yield report.row("a cable pulled in the flood: longest pause", "file", f"{max(pauses):.2f} s", f"{_pause_in_flood_s(control):.2f} s", [],
                          "< 0.3 s", max(pauses) < 0.3, "each: " + ", ".join(f"{each:.2f}" for each in pauses))
