@@ -14,7 +14,8 @@ diskhb-quorumd - a quorum device for Corosync on shared volumes
 
 *diskhb-quorumd* gives Corosync a _quorum disk_, which is a quorum device in the sense of votequorum(5). When the
 cluster splits, the nodes use 1, 3 or 5 shared volumes to agree on one partition, and that partition gets the device's
-vote. The daemon runs on every node, and needs no ring. *diskhb setup --quorum*=_MODE_ configures and starts it.
+vote. *diskhb setup --quorum*=_MODE_ configures the daemon, and starts it on every node. It needs no ring, but without
+diskhb-watch.service the status stays _unknown_.
 
 In the mode _tie-breaker_, the disk decides between two halves of the cluster. In the mode _last-man-standing_, even a
 single node can go on.
@@ -66,6 +67,8 @@ quorum {
 	With SBD, this time must not exceed the watchdog timeout, which is 5 s by default. Raise that to 20 s for the values
 	above. If SBD has a device, the timeout on the device (_sbd -1_) overrides SBD_WATCHDOG_TIMEOUT.
 
+A device with a section _disk_ belongs to corosync-qdisk, which has the same model, so diskhb leaves it alone.
+
 Do not set _two_node_, _auto_tie_breaker_, _last_man_standing_ or _allow_downscale_. Each node must have one vote, and
 _expected_votes_ must not be below the number of nodes.
 
@@ -73,17 +76,15 @@ A node that ran last and starts alone becomes quorate, and Pacemaker then fences
 that. But with it, a node that loses quorum for a moment waits for all nodes, so the last node may be unable to go on
 alone.
 
-To add the device by hand, edit the file and start the daemon on all nodes. Then run *corosync-cfgtool -R* on one. Let
-no node reboot in between, since it could be quorate beside a majority that does not count the device yet.
+_by-hand.md_ says how to add the device without *diskhb setup*.
 
 # WHAT IT REFUSES
 
 The daemon ends with exit code 10 if its *volumes* or its *mode* differ from those of a running node. Correct
 diskhb.toml, and systemd starts the daemon again.
 
-The daemon remembers that other node in _/var/lib/diskhb/quorum-mismatch_, and does not vote until the two agree or that
-node has stopped cleanly. If that node cannot come back, switch it off. Then stop the daemon, delete the file, and start
-the daemon.
+The daemon remembers that other node, and does not vote until the two agree or that node has stopped cleanly.
+_quorum-disk.md_ says what to do if it cannot come back.
 
 The daemon treats the following volumes as lost, and never writes to them. *diskhb quorum status* shows the reason.
 

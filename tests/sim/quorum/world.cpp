@@ -316,8 +316,7 @@ void world::check_votes() {
 // Whether one of the nodes may have a vote that is no longer recorded on a majority of the volumes.
 // This happens if a majority of the volumes is reformatted while in use, which `diskhb format`
 // refuses, and one of the two daemons then accepts a reformatted volume. A daemon rejects a volume
-// that was reformatted after the daemon had accepted it (doc/design/quorum.md, "What it cannot
-// do").
+// that was reformatted after the daemon had accepted it (doc/design/quorum.md, "Limits").
 bool world::was_majority_formatted(const machine& first, const machine& other) const {
     const std::uint64_t linger_ns = (in_ns(quorumd::lone_linger(slowest_)) + common_.poll_slow_ns) *
                                     quorumd::clock_ratio_numerator /
