@@ -42,8 +42,7 @@ the old attributes stay.
 	*allow-unhealthy-nodes=true* on the clone, or all resources start and stop in a loop on an unhealthy node.
 
 *follow* (false)
-	Turns nothing on or off. *diskhb setup* reads it only when it adds the key *services* to diskhb.toml(5). If you have
-	set it to false, that key becomes "stay".
+	Has no effect. The key *services* of diskhb.toml(5) decides whether services leave a node without network.
 
 *socket* (/run/diskhb/diskhbd.sock)
 	The control socket of diskhbd.
