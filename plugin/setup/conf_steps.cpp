@@ -107,7 +107,7 @@ setup_step reload_step(const plan_facts& input, precondition needs) {
     }
     actions.push_back({{"corosync-cfgtool", "-R"}});
     const auto first = input.master ? "write " + input.master->path + ", and " : "";
-    return {first + "reload Corosync, which no node leaves", actions, needs, true, true};
+    return {first + "reload Corosync; no node drops out", actions, needs, true, true};
 }
 
 std::vector<setup_action> network_cleanup(const plan_facts& input,

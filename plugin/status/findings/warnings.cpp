@@ -57,7 +57,7 @@ finding faulty_network_warning() {
 finding no_agents_warning(const std::string& cause) {
     return warning_of(fmt::format("Pacemaker gets no attributes from diskhb{}{}",
                                   cause.empty() ? "" : ", since ", cause),
-                      "closing the ring does not need them");
+                      "failed starts are then not cleared");
 }
 
 finding stopped_unit_warning() {
