@@ -51,7 +51,7 @@ foreach(page CHANGELOG admin/install admin/limits admin/messages admin/metrics a
         admin/outages admin/proxmox admin/quorum-disk admin/relay admin/setup admin/storage admin/troubleshooting
         admin/two-sites
         design/corosync-timers design/by-hand design/performance design/reporting design/set-up-steps design/threats
-        design/commands design/daemons design/traffic design/without-corosync
+        design/daemons design/traffic design/without-corosync
         design/architecture design/channel design/path-choice
         design/engine design/episodes design/format design/glossary design/hacking
         design/library design/quorum design/replication design/timeouts)

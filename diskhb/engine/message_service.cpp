@@ -10,7 +10,7 @@
 namespace diskhb::engine {
 namespace {
 
-// Layout of a piece (doc/design/engine.md, "Messages"), by offset: 0 number u64; 8 incarnation of
+// Layout of a piece (doc/design/format.md, "Frames"), by offset: 0 number u64; 8 incarnation of
 // the intended receiver u64; 16 incarnation of the sender that accepted the message u64 (the piece
 // may still be in the send queue when the next incarnation begins); 24 flags u32; 28 length of the
 // entire message u32; 32 payload.

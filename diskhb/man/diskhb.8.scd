@@ -34,7 +34,9 @@ direct I/O. The pages whose names end in .md are in _/usr/share/doc/diskhb_.
 
 *--json*
 	Prints JSON. All commands but *top* and *metrics* have this option, and _/usr/share/diskhb/schema_ describes each
-	output. Later versions may add members, but keep the existing ones unless _schema_version_ changes.
+	output. Later versions may add members, but keep the existing ones unless _schema_version_ changes. After an upgrade,
+	a daemon lacks the new ones until its restart. Since many readers round large numbers, a time in nanoseconds is also
+	there as a string, in a member whose name ends in "\_text".
 
 *--config* _FILE_
 	The configuration, for commands that read it. Default: _/etc/diskhb/diskhb.toml_.
@@ -55,8 +57,9 @@ Adds a ring to the running cluster. The command formats and measures the volume,
 starts the daemons, and reloads Corosync. If Pacemaker runs, it also creates the resource agents. On Proxmox VE, it also
 writes _/etc/pve/corosync.conf_. The new volume is _sealed_, which means encrypted and authenticated. See _setup.md_.
 
-The command runs itself on the other nodes by *ssh*(1). If ssh does not reach a node, the command names that node and
-exits with 0. Run the same command there within 12 hours. Nothing changes until the last node has done so.
+The command runs itself on the other nodes by *ssh*(1). If ssh does not reach a node, the command names that node, and
+exits with 0, or with 1 if a node is no member. Run the same command there within 12 hours. Nothing changes until the
+last node has done so.
 
 Without *--volume*, the command repairs a cluster that has diskhb, for example after you have added a node or a network.
 A repair never formats a volume or replaces a key. If nothing needs a repair, the plan says how to add a node.
@@ -77,9 +80,8 @@ another host writes to this node's part of the volume. It exits with 10 if a ste
 	Turns the relay on or off, and restarts diskhbd. With the relay, a node whose NIC has failed keeps its services,
 	because a neighbour passes its traffic through the volume. See _relay.md_.
 
-Under Pacemaker and Proxmox VE, the ring _closes_ to a node that has lost its clients: it carries nothing to that node,
-and the cluster acts as it does without diskhb. The command writes that as *services* in *diskhb.toml*(5), and removes
-the keys that have no effect.
+Under Pacemaker and Proxmox VE, the command writes *services* = "close" into *diskhb.toml*(5), unless you have chosen
+another value. A node that may have lost its clients is then treated as it is without diskhb; see _outages.md_.
 
 *--no-standby*
 	Sets *services* to "close" on all nodes, in place of "stay" or "move".
@@ -198,7 +200,7 @@ The command exits with 0 if the cluster is protected, and otherwise with 1.
 
 *--nagios*
 	Prints one line. Exits with 0 (protected), 1 (degraded, or in maintenance), 2 (not protected, or an error) or 3
-	(unknown).
+	(unknown, also without root).
 
 *--ring-idle*
 	Only checks that nothing needs the ring now. Exits with 10 unless all nodes are members, reach each other over a
@@ -210,8 +212,9 @@ _reason_ of *status*.
 ## diskhb history
 
 Prints the outages of the cluster, the newest first: what failed, what diskhb did, and why. Each node remembers about 50
-outages. The command names the nodes that do not answer, and still exits with 0. It exits with 3 if no ring is set up,
-and with 9 unless you are root or in the group diskhb.
+outages; a host without Corosync, only those since the start of its diskhbd. The command names the nodes that do not
+answer, and still exits with 0. It exits with 3 if no ring is set up, and with 9 unless you are root or in the group
+diskhb.
 
 *--since* _WHEN_
 	Leaves out the outages that were over by then. _WHEN_ is an age (30m, 2h, 7d, "2 weeks ago"), _today_, _yesterday_,
@@ -271,9 +274,9 @@ Without an argument, the command shows the state of this node: _off_, _on_, or _
 Saves the state, settings and logs of all nodes in one archive. After a fault, run it before you restart anything. It
 needs ssh without a password. If a part is missing, the command writes the archive anyway, and exits with 1.
 
-The archive omits keys, the contents of packets, the parameters and attributes in the CIB, comments in the settings,
-the arguments of heuristics and copy commands, and values whose names contain "passw" or "secret". Logs may hold other secrets, so read it before you share
-it.
+The archive omits keys, the contents of packets, the values in the CIB, comments in the settings, the arguments of
+heuristics and copy commands, and values whose names contain "passw" or "secret". Logs may hold other secrets, so the
+archive has mode 0600. Read it before you share it.
 
 *-o*, *--output* _FILE_
 	The archive. Default: diskhb-report-_TIME_.tar.gz.
@@ -361,7 +364,7 @@ _members_, _quorate_, _inquorate_
 	The membership or the quorum has changed.
 
 _corosync-silent_, _corosync-gone_, _corosync-back_
-	Corosync has not answered for a token timeout, has ended, or answers again.
+	Corosync has not answered for a token timeout, has ended, or answers again. A full /dev/shm makes it seem silent.
 
 _ring-closed_, _fencing_
 	The ring to the named node is closed, or that node is being fenced. The _reason_ is unserved (its clients cannot
@@ -408,7 +411,9 @@ corosync.conf. It also says how many IOPS the cluster needs. Its findings do not
 _VOLUME_ is the first one in diskhb.toml.
 
 The command is safe on a volume that a cluster uses. If the device is not formatted, it writes nothing. Run it on the
-slowest node, while the storage has its usual load. With two sites, run it at each site, and use the longer timers.
+slowest node, while the storage has its usual load. It makes at most 500 reads and 500 writes a second, so it does not
+show the volume's capacity, and a short run can miss the longest stall. Thin storage may answer faster before it is
+formatted. With two sites, run it on each send volume while the copying runs, and use the longer timers.
 
 *--seconds* _N_
 	How long to measure, up to 3600. Default: 10.
@@ -431,7 +436,8 @@ slowest node, while the storage has its usual load. With two sites, run it at ea
 ## diskhb format VOLUME --cluster NAME
 
 Prepares a volume, if you do not use *setup*. Run it on one node only. The command refuses a device that is in use,
-read-only or too small, or that holds other data. Without *--seal* or *--key*, the volume is not sealed.
+read-only or too small, or that holds other data. Unlike *setup*, it only warns of an unsafe logical volume. Without
+*--seal* or *--key*, the volume is not sealed. If the command is interrupted, run it again.
 
 *--cluster* _NAME_
 	The _cluster_name_ of corosync.conf. Leave it out with *--copy-of* or *--upgrade*.
@@ -465,7 +471,8 @@ read-only or too small, or that holds other data. Without *--seal* or *--key*, t
 
 ## diskhb info VOLUME
 
-Shows the cluster, uuid, layout and seal of a volume, and the nodes that have written to it.
+Shows the cluster, uuid, layout and seal of a volume, and the nodes that have written to it. Without the key, it cannot
+tell forged blocks from authentic ones.
 
 ## diskhb slot list | add [NODE]... | remove NODE
 
@@ -491,7 +498,9 @@ corosync.conf, and with 7 if the node still writes.
 ## diskhb dump VOLUME
 
 Shows what each node wrote last, and how far it has read the others. For a block that is not valid, it shows an error,
-which _commands.md_ explains. The errors _stale_ and _lapped_ are normal on a volume that is in use.
+which _format.md_ explains. The errors _stale_ and _lapped_ are normal on a volume that is in use. _key_missing_ means
+that the block is sealed, _format_1_ that the volume needs *format --upgrade*, and an unknown feature that it needs a
+newer diskhb.
 
 *--node* _ID_
 	Shows only this node, with its whole log.
@@ -502,11 +511,11 @@ which _commands.md_ explains. The errors _stale_ and _lapped_ are normal on a vo
 ## diskhb capture VOLUME -w FILE
 
 Saves the packets in the logs as pcapng, for *wireshark*(1). After a crash, the logs hold the last packets of every
-node. Capture them before you start the daemons again, which overwrite them. Exit code 1 means that the file is written,
-but packets are missing.
+node. Capture them before you start the daemons again, which overwrite them. The command needs as much memory as the logs
+hold. Exit code 1 means that the file is written, but packets are missing; a comment marks each gap.
 
 *-w*, *--write* _FILE_
-	The file to write, or _-_ for standard output.
+	The file to write, or _-_ for standard output. The packets are decrypted, so the file gets mode 0600.
 
 *--node* _NODE_
 	Saves only the packets that this node has sent. You can repeat the option.
@@ -661,7 +670,8 @@ _/run/diskhb/drill_
 	Is renewed every second while a drill cuts the network.
 
 _/var/lib/diskhb/history_, _/var/lib/diskhb/last-drill_
-	This node's record of outages, and the time of its last successful drill.
+	This node's record of outages, and the time of its last successful drill. A record that cannot be read is kept as
+	_history.damaged_, or as _history.vN_ if a later version has written it.
 
 # EXAMPLES
 
@@ -669,25 +679,6 @@ Run a script at each change of network, ring or membership:
 
 ```
 diskhb watch --exec /usr/local/sbin/interconnect-alarm
-```
-
-Format a volume by hand on one node, and inspect it from another:
-
-```
-node1# diskhb format /dev/disk/by-id/LUN --cluster west --seal
-node2# diskhb info /dev/disk/by-id/LUN
-```
-
-Check whether the timers of the cluster suit the volume:
-
-```
-diskhb measure /dev/disk/by-id/LUN --seconds 60
-```
-
-Check whether node 2 is reachable over the volume:
-
-```
-diskhb ping 2 -c 3 && echo yes
 ```
 
 Watch the packets on the ring:
@@ -715,4 +706,4 @@ diskhb format /dev/mapper/remote --copy-of /dev/mapper/send
 *diskhbd*(8), *diskhb.toml*(5), *diskhb-attributes*(8), *diskhb-quorumd*(8), *diskhb-copyd*(8), *diskhb-alert*(8),
 *ocf_diskhb_ring*(7), *corosync.conf*(5)
 
-_README.md_ lists all pages of the manual, and _commands.md_ has further details of the commands.
+_README.md_ lists all pages of the manual.

@@ -61,8 +61,8 @@ the same link, volume or interface.
 	diskhbd takes the next lower free one.
 
 *mtu* = _1280..65535_
-	The size of the largest packet, in bytes. A higher value speeds up large messages, but adds load to an idle volume.
-	Default: 16000.
+	The size of the largest packet, in bytes. A higher value speeds up large messages, but adds load to an idle volume,
+	since knet sends a probe of this size to each node every 30 s. Default: 16000.
 
 *ttl_ms* = _1..10000_
 	The age at which a packet is dropped, since a backlog after a stall would harm Corosync more than the loss. Keep it
@@ -71,9 +71,10 @@ the same link, volume or interface.
 	off.
 
 *max_iops* = _50..1000000_
-	The most reads and writes a second that this node makes on each volume of the ring. Heartbeats and a few reads go on
-	above the limit. Use the same value on all nodes; *diskhb measure* says what the cluster needs. Default: 20000, or
-	no limit if *poll_hot_us* or *hot_time_ms* is set.
+	The most reads and writes a second that this node makes on each volume of the ring. The quorum disk, the
+	heartbeats and a read every 125 ms go on above the limit, and the expert keys win over it. Use the same value on all
+	nodes, or a fast one can overrun a slow one. *diskhb measure* says what the cluster needs. Default: 20000, or no
+	limit if *poll_hot_us* or *hot_time_ms* is set. For a cloud disk, *diskhb setup* writes 500.
 
 *read_deadline_ms* = _1..60000_
 	A node that takes longer to read this node's packets is reported as _late_. Default: no deadline.
@@ -94,6 +95,7 @@ This table decides what diskhbd does when the network fails. *systemctl reload d
 	are HA guests.
 
 	"move" is the same, but the relay counts as no proof. Use it if you have clients that the relay cannot carry.
+	Without the relay, *diskhb setup* replaces it by "close".
 
 	With "stay", the ring stays open. Only your own location rules then move a service.
 
@@ -316,8 +318,7 @@ After a change, run the daemon's *--check* and *diskhb drill*.
 
 ## In [[ring]]
 
-_engine.md_ explains how diskhbd writes and polls the volume, and _daemons.md_ how these keys limit each other. Times in
-milliseconds may have decimals.
+_engine.md_ explains how diskhbd writes and polls the volume. Times in milliseconds may have decimals.
 
 *beat_interval_ms* = _5..10000_ (expert)
 	The longest time between two heartbeats of a node. Default: 100, or half of *ttl_ms* if that is less.
@@ -328,11 +329,12 @@ milliseconds may have decimals.
 
 *poll_idle_ms* = _0.1..1000_ (expert)
 	The longest time between two reads while the ring is in use. It is at most an eighth of *peer_timeout_ms*. The
-	default is usually 20.
+	default is half of *poll_spare_ms*, up to 20. It is 10 between two sites, and 2 with *poll_hot_us*.
 
 *poll_spare_ms* = _0..1000_ (expert)
 	The time between two reads while the ring carries only pings. Default: 50, or 125 with more than 8 nodes. It is 0,
-	which means *poll_idle_ms*, if that key or *read_deadline_ms* is set, or if there are receive volumes.
+	which means *poll_idle_ms*, if that key or *read_deadline_ms* is set, or if there are receive volumes. It is
+	lowered to a quarter of *ttl_ms*, an eighth of *peer_timeout_ms* and a third of *read_deadline_ms*.
 
 *poll_hot_us* = _0..1000000_ (expert)
 	The time between two reads just after a packet, at most *poll_idle_ms*. Unless this key or *hot_time_ms* is set, the
@@ -400,7 +402,7 @@ Both files must be UTF-8, and have at most 1 MiB each. corosync.conf may have 12
 
 # EXAMPLES
 
-_/usr/share/doc/diskhb/examples_ has files with comments.
+_/usr/share/doc/diskhb/examples_ has files with comments, also for two sites and for routes.
 
 Two rings, on volumes of two storage systems:
 
@@ -427,31 +429,6 @@ mode = "on"
 
 [quorum.heuristics.commands]
 gateway = "/usr/bin/ping -q -c 1 -W 1 192.0.2.1"
-```
-
-The file of nodes 1 and 2 at one of two sites. /dev/mapper/remote is on the other site's array:
-
-```
-[[ring]]
-link = 1
-send_volume = "/dev/mapper/send"
-shared_with = [1, 2]
-copy = "builtin"
-copy_target = "/dev/mapper/remote"
-
-[[ring.receive]]
-nodes = [3, 4]
-volume = "/dev/mapper/copy-of-other-site"
-```
-
-Node 2 is the gateway of the other nodes. If they lose their network, they reach it over the ring:
-
-```
-[[route]]
-name = "internet"
-prefixes = ["0.0.0.0/0"]
-gateway = "192.0.2.2"
-carriers = [2]
 ```
 
 # SEE ALSO

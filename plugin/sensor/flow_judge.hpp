@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Judges the network to one address by the fate of Corosync's own packets
-// (doc/design/path-choice.md, "The judgement"). A pure state machine; not thread-safe.
+// (doc/design/traffic.md, "The judgement"). A pure state machine; not thread-safe.
 #pragma once
 
 #include <deque>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Whether clients reach one NIC's addresses through the relay: a witness must answer a ping from
-// each of them that goes only that way (doc/design/path-choice.md, "Services stay"). A pure state
+// each of them that goes only that way (doc/design/traffic.md, "The relay"). A pure state
 // machine that counts steps of 100 ms; not thread-safe.
 #pragma once
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A datagram whose IP packet holds many TCP segments (doc/design/path-choice.md). Pure functions;
+// A datagram whose IP packet holds many TCP segments (doc/design/traffic.md). Pure functions;
 // thread-safe.
 #pragma once
 

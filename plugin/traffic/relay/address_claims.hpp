@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Decides for which addresses one port speaks: those of a node that has lost its own port, and this
-// node's own when it takes them back (doc/design/path-choice.md). A pure state machine; not
+// node's own when it takes them back (doc/design/traffic.md). A pure state machine; not
 // thread-safe.
 #pragma once
 

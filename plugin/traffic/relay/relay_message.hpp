@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What the relay sends over the ring (doc/design/path-choice.md). Each is a datagram whose first
+// What the relay sends over the ring (doc/design/traffic.md). Each is a datagram whose first
 // byte is that of no IP packet, so a node without the relay rejects it. Pure functions;
 // thread-safe.
 #pragma once

@@ -18,6 +18,36 @@ LOSS = "add table netdev loss; add chain netdev loss in { type filter hook ingre
        " add rule netdev loss in numgen random mod 100 < 25 drop"
 NOT_SET_UP = "not protected: diskhb is not set up; begin with diskhb setup --volume LUN\nIf the other nodes have diskhb, run diskhb setup --apply instead.\n"
 NOT_IN_MANUAL = {
+    "healthy": """\
+protected: cluster lab keeps running if its network fails
+  node       network  ring  volume  vote
+  n1 (here)  ok       ok    ok      yes
+  n2         ok       ok    ok      yes
+  n3         ok       ok    ok      yes
+  n4         ok       ok    ok      yes
+  n5         ok       ok    ok      yes
+""",
+    "no network": """\
+degraded: n2 has no carrier on eth0; the ring carries the cluster;
+    repair the network
+  node       network  ring  volume  vote
+  n1         ok       ok    ok      yes
+  n2 (here)  lost     ok    ok      yes
+  n3         ok       ok    ok      yes
+  n4         ok       ok    ok      yes
+  n5         ok       ok    ok      yes
+""",
+    "maintenance": """\
+not protected: n1, n2, n3, n4, n5 are in maintenance;
+    end it with diskhb maintenance off --all
+  node       network  ring  volume       vote
+  n1 (here)  ok       lost  maintenance  no
+  n2         ok       lost  maintenance  no
+  n3         ok       lost  maintenance  no
+  n4         ok       lost  maintenance  no
+  n5         ok       lost  maintenance  no
+stop no node: those without the disk's vote would lose their quorum
+""",
     "no vote": """\
 degraded: n3 has no vote of the quorum disk;
     start diskhb-quorumd there, or read its journal

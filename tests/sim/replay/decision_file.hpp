@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Reads a file of saved decisions by the layouts that it contains, so also one of another release
-// (doc/design/path-choice.md, "Saved decisions"). All functions throw bad_file.
+// (doc/design/episodes.md, "Saved decisions"). All functions throw bad_file.
 #pragma once
 
 #include <cstdint>
