@@ -13,10 +13,10 @@ diskhb-attributes - write diskhb's node attributes, and clean up after an outage
 # DESCRIPTION
 
 The unit diskhb-attributes.service does diskhb's work in Pacemaker. It starts and stops with Pacemaker, so you need not
-enable it. It neither puts a node into standby nor asks for a fencing.
+enable it.
 
 The unit writes the node attributes of diskhb's resource agents. It also reports every fencing, whoever has asked for
-it, to the journal and to *diskhb history*.
+it, to the journal and to *diskhb history*. And it tells diskhbd(8) whether Pacemaker needs quorum.
 
 While the cluster has a resource ocf_diskhb_ring(7), the unit also cleans up after an outage:
 
@@ -33,8 +33,9 @@ account would be no safer: whoever may write the CIB can have Pacemaker run any 
 It has two capabilities. CAP_DAC_OVERRIDE opens the sockets and the shared memory of Pacemaker and diskhbd, which belong
 to their accounts. CAP_NET_ADMIN deletes the virtual IP. The unit opens no IP socket and no volume.
 
-To do without it, run *systemctl mask --now diskhb-attributes*. The ring and the quorum disk do not need it, but the node
-then has no attributes and no cleanup, and its history lacks the fencings and the stopped resources.
+To do without it, run *systemctl mask --now diskhb-attributes*. The node then has no attributes and no cleanup, and
+its history lacks the fencings and the stopped resources. The ring also closes in some splits in which no partition
+has quorum, where it would have stayed open.
 
 # UPGRADE FROM 0.6.0
 
@@ -64,7 +65,7 @@ _/run/diskhb-attributes/memory_, _/run/diskhb-attributes/episodes_
 	The last outage and the recent fencings, which outlast a restart of the unit.
 
 _/run/diskhb-attributes/needs-quorum_
-	Exists unless *no-quorum-policy* is *ignore*. Only then does diskhbd count on a lack of quorum.
+	Exists unless *no-quorum-policy* is *ignore*. Only then does a lack of quorum keep the ring open.
 
 _/run/diskhb-attributes/RESOURCE.result_
 	The reason why that resource is degraded, for its monitor.
