@@ -291,7 +291,8 @@ archive has mode 0600. Read it before you share it.
 	Hours of the journal, up to 8760. The newest 20000 lines are kept. Default: 24.
 
 *--timeout* _SECONDS_
-	How long each node waits for its volumes and daemons. Default: 20.
+	How long each node waits for its volumes and daemons. A volume on which diskhbd has hung for 2 s is not read.
+	Default: 20.
 
 *--no-journal*
 	Writes no copy of the report to the journal. *crm report* and *pcs cluster report* collect that copy if you run them
