@@ -150,7 +150,8 @@ JSON.
 
 Prints the plan that takes the resource agents, the quorum disk and the rings out of the running cluster. *--apply*
 follows the plan, and no node loses its membership or its quorum. corosync.conf returns to its state before the set-up,
-apart from your own changes. diskhb.toml and the key file get the suffix _.removed_. The volumes are not changed.
+apart from your own changes. diskhb.toml and the key file get the suffix _.removed_. All other state is
+deleted, except the record of outages. The volumes are not changed.
 
 All nodes must be members, reach each other over a network, and have quorum without the disk. No rule of Pacemaker may
 depend on the agents. Otherwise the command exits with 10. After a failure, run it again.
@@ -274,9 +275,10 @@ Without an argument, the command shows the state of this node: _off_, _on_, or _
 Saves the state, settings and logs of all nodes in one archive. After a fault, run it before you restart anything. It
 needs ssh without a password. If a part is missing, the command writes the archive anyway, and exits with 1.
 
-The archive omits keys, the contents of packets, the values in the CIB, comments in the settings, the arguments of
-heuristics and copy commands, and values whose names contain "passw" or "secret". Logs may hold other secrets, so the
-archive has mode 0600. Read it before you share it.
+The archive omits keys, the contents of packets, comments, the arguments of heuristics and copy commands, and values
+whose names contain "passw" or "secret". Of the CIB, it omits the descriptions, the options of containers, and all values
+but those that are known to be harmless. Logs may hold other secrets, so the archive has mode 0600. Read it before you
+share it.
 
 *-o*, *--output* _FILE_
 	The archive. Default: diskhb-report-_TIME_.tar.gz.
