@@ -103,7 +103,8 @@ class recent_latency {
     }
 
     std::uint64_t percentile_ns(double share) const noexcept {
-        return halves_[0].percentile_ns(share, &halves_[1]);
+        // diskhbd asks for each peer in each step, and most peers have no record.
+        return most_ns() == 0 ? 0 : halves_[0].percentile_ns(share, &halves_[1]);
     }
     std::uint64_t most_ns() const noexcept {
         return std::max(most_ns_[0].load(std::memory_order_relaxed),

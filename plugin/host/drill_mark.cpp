@@ -2,6 +2,7 @@
 #include "plugin/host/drill_mark.hpp"
 
 #include <fmt/core.h>
+#include <unistd.h>
 
 #include <sstream>
 
@@ -25,6 +26,10 @@ std::string mark_drilled_node(std::uint32_t node_id, std::chrono::milliseconds t
 }
 
 std::optional<std::uint32_t> drilled_node() {
+    // diskhbd asks in each step, and this is far cheaper than a stream.
+    if (access(drill_mark_path, F_OK) != 0) {
+        return std::nullopt;
+    }
     std::uint32_t node_id = 0;
     std::int64_t until_ms = 0;
     std::istringstream(content_of(drill_mark_path)) >> node_id >> until_ms;
