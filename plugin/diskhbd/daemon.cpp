@@ -191,9 +191,7 @@ void ring_daemon::run() {
         }
     });
     daemon::repeat(loop_, interface_interval, [this] {
-        for (auto& ring : rings_) {
-            ring->check_interface();
-        }
+        check_interfaces();
         keep_last_resort();
         follow_settings();
         follow_corosync();
@@ -471,6 +469,14 @@ std::string ring_daemon::log_changes() {
     return fmt::format("{}", fmt::join(parts, "; "));
 }
 
+void ring_daemon::check_interfaces() {
+    if (std::exchange(checked_changes_, reconciler_.changes()) != reconciler_.changes()) {
+        for (auto& ring : rings_) {
+            ring->check_interface();
+        }
+    }
+}
+
 // Logs the begin and the end of a stall of netlink.
 void ring_daemon::follow_stall() {
     if (const auto text = stall_text(); text && !std::exchange(is_stall_logged_, true)) {
@@ -483,6 +489,7 @@ void ring_daemon::follow_stall() {
             log_.info("the kernel answers netlink requests again");
         }
         remove_stale_routes(config_, kernel_);  // a reload may have failed to
+        reconciler_.doubt_all();
     }
 }
 

@@ -68,6 +68,7 @@ class ring_daemon {
     control::node_list_status node_list();
     // Logs what has changed in the rings. Returns one line for systemd with the state of each ring.
     std::string log_changes();
+    void check_interfaces();
     void follow_stall();
     std::optional<std::string> stall_text() const;
     void handle_request(const std::string& line,
@@ -106,6 +107,7 @@ class ring_daemon {
     const daemon::network_record former_ = daemon::read_network_record(config_.control_socket);
     sensor sensor_{config_, kernel_, former_};
     episode_service episodes_{loop_};
+    std::uint64_t checked_changes_ = 0;
     bool has_stalled_ = false;
     bool is_stall_logged_ = false;
     std::unique_ptr<daemon::control_server> control_;

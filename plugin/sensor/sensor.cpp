@@ -2,9 +2,7 @@
 #include "plugin/sensor/sensor.hpp"
 
 #include <fmt/core.h>
-#include <libmnl/libmnl.h>
 #include <linux/rtnetlink.h>
-#include <sys/socket.h>
 
 #include <random>
 #include <system_error>
@@ -12,35 +10,12 @@
 #include "plugin/net/bound_sockets.hpp"
 
 namespace diskhb::ringd {
-namespace {
-
-// Without the events, a lost carrier would show only at the next regular reading.
-std::shared_ptr<mnl_socket> link_events() {
-    mnl_socket* const made = mnl_socket_open2(NETLINK_ROUTE, SOCK_NONBLOCK | SOCK_CLOEXEC);
-    const auto fail = [] {
-        return setup_error(
-            exit_failed,
-            fmt::format("cannot watch the interfaces by netlink: {}; allow AF_NETLINK for diskhbd",
-                        std::generic_category().message(errno)));
-    };
-    if (made == nullptr) {
-        throw fail();
-    }
-    std::shared_ptr<mnl_socket> events(made, mnl_socket_close);
-    if (mnl_socket_bind(made, RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR,
-                        MNL_SOCKET_AUTOPID) != 0) {
-        throw fail();
-    }
-    return events;
-}
-
-}  // namespace
 
 sensor::sensor(const daemon_config& config, net::netlink& kernel,
                const daemon::network_record& former)
     : config_(config),
       kernel_(kernel),
-      events_(link_events()),
+      news_({RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV6_IFADDR}),
       core_(config, lookups(), former, std::random_device()()) {
     for (const route_config& route : config.routes) {
         const int error = (route.probe.family == net::ip_family::v4 ? pings_ : pings6_).error();
@@ -82,7 +57,7 @@ kernel_lookups sensor::lookups() {
 void sensor::step() {
     const snapshot last = latest();
     core_.take_relayed(relay_.relayed);
-    const host_reading reading = read_host(core_.is_reading_due(last, has_news()));
+    const host_reading reading = read_host(core_.is_reading_due(last, news_.has_any()));
     core_.judge(*last.peers, reading);
     if (reading.tables && config_.paths.has_host_list() && !config_.peers.ring.empty()) {
         signs_ = roll_call_.step(*reading.tables, last.peers->addresses, reading.answers,
@@ -97,15 +72,6 @@ void sensor::step() {
     std::shared_ptr<const own_states> published = std::move(fresh);
     const std::lock_guard lock(mutex_);
     latest_.own.swap(published);
-}
-
-bool sensor::has_news() {
-    bool has_any = false;
-    char ignored = 0;
-    while (recv(mnl_socket_get_fd(events_.get()), &ignored, 1, 0) >= 0 || errno == ENOBUFS) {
-        has_any = true;
-    }
-    return has_any;
 }
 
 host_reading sensor::read_host(bool is_due) {

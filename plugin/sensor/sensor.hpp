@@ -6,6 +6,7 @@
 
 #include <mutex>
 
+#include "plugin/net/kernel_news.hpp"
 #include "plugin/net/neighbour_socket.hpp"
 #include "plugin/net/ping_socket.hpp"
 #include "plugin/sensor/forwarding_watch.hpp"
@@ -36,7 +37,6 @@ class sensor {
 
   private:
     kernel_lookups lookups();
-    bool has_news();
     host_reading read_host(bool is_due);
     std::vector<answer> answers();
     std::vector<answer> relayed_answers();
@@ -45,7 +45,7 @@ class sensor {
     const daemon_config& config_;
     net::netlink& kernel_;
     host_reader reader_{kernel_};
-    std::shared_ptr<mnl_socket> events_;
+    net::kernel_news news_;  // or a lost carrier would show only at the next regular reading
     net::neighbour_socket neighbours_;
     frame_exchange frames_{kernel_};
     net::ping_socket pings_{net::ip_family::v4};

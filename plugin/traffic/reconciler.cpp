@@ -2,6 +2,7 @@
 #include "plugin/traffic/reconciler.hpp"
 
 #include <fmt/format.h>
+#include <linux/rtnetlink.h>
 
 #include <algorithm>
 
@@ -12,8 +13,8 @@ namespace diskhb::ringd {
 namespace {
 
 constexpr unsigned steps_per_restoration = 10;
-constexpr unsigned steps_per_last_resort = 20;  // which even an idle node has
-constexpr unsigned steps_until_switched = 3;    // nft takes its time
+constexpr unsigned steps_per_retry = 300;     // of what has failed for a reason that has no news
+constexpr unsigned steps_until_switched = 3;  // nft takes its time
 
 // Even a loose rp_filter drops packets if their interface has no IPv4 address
 // (__fib_validate_source in net/ipv4/fib_frontend.c). A loopback address satisfies it, and changes
@@ -52,6 +53,12 @@ bool is_bypassed(net::netlink& kernel, const net::prefix_route& route) {
 
 }  // namespace
 
+reconciler::reconciler(const daemon_config& config, net::netlink& kernel)
+    : config_(config),
+      kernel_(kernel),
+      news_({RTNLGRP_LINK, RTNLGRP_TC, RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV4_RULE,
+             RTNLGRP_IPV4_NETCONF, RTNLGRP_IPV6_IFADDR, RTNLGRP_IPV6_ROUTE, RTNLGRP_IPV6_RULE}) {}
+
 void reconciler::clear() {
     kernel_.remove_own_rules();
     for (const auto& route : kernel_.prefix_routes()) {
@@ -61,7 +68,7 @@ void reconciler::clear() {
 
 void reconciler::want(owner who, kernel_wish wish) {
     const account& kept = accounts_[who];
-    if (kept.wish == wish && steps_ < kept.due_at) {
+    if (kept.wish == wish && !is_due(kept)) {
         return;
     }
     if (kept.wish.diverted != wish.diverted) {
@@ -84,11 +91,16 @@ void reconciler::want(owner who, kernel_wish wish) {
 
 void reconciler::step() {
     ++steps_;
+    // A detour is too important to rest on news alone.
+    const bool has_detour = !detours_.routed.empty() || !detours_.diverted.empty();
+    if (news_.has_any() || has_detour || steps_ % steps_per_retry == 0) {
+        ++changes_;
+    }
     keep_table();
     // A network manager deletes routes and rules when the carrier changes.
     const bool is_switching = !switched_at_.empty();
     for (const auto& [who, kept] : accounts_) {
-        if (steps_ >= kept.due_at || (is_switching && !kept.wish.diverted.empty())) {
+        if (is_due(kept) || (is_switching && !kept.wish.diverted.empty())) {
             apply(who, kept.wish);
         }
     }
@@ -102,10 +114,14 @@ void reconciler::step() {
                   [&](const auto& each) { return steps_ - each.second > steps_until_switched; });
 }
 
+bool reconciler::is_due(const account& kept) const noexcept {
+    return kept.due_at == 0 || (steps_ >= kept.due_at && kept.changes != changes_);
+}
+
 void reconciler::apply(owner who, kernel_wish wish) {
     account& kept = accounts_[who];
-    kept.due_at =
-        steps_ + (who == owner::last_resort ? steps_per_last_resort : steps_per_restoration);
+    kept.due_at = steps_ + steps_per_restoration;
+    kept.changes = changes_;
     settle(kept, std::move(wish));
 }
 

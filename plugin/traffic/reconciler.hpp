@@ -9,6 +9,7 @@
 #include "plugin/config/ring_config.hpp"
 #include "plugin/firewall/table_keeper.hpp"
 #include "plugin/firewall/wish.hpp"
+#include "plugin/net/kernel_news.hpp"
 
 namespace diskhb::ringd {
 
@@ -21,8 +22,7 @@ class reconciler {
     static constexpr int bypassed = EXDEV;
 
     // The arguments must outlive this object.
-    reconciler(const daemon_config& config, net::netlink& kernel)
-        : config_(config), kernel_(kernel) {}
+    reconciler(const daemon_config& config, net::netlink& kernel);
 
     // Removes all routes and rules that any diskhbd has set in this network namespace.
     void clear();
@@ -30,6 +30,11 @@ class reconciler {
     void want(owner who, kernel_wish wish);
     // Something of this owner may be gone: the next want() or step() restores it.
     void doubt(owner who) { accounts_[who].due_at = 0; }
+    // While this number stays the same, the kernel still has all interfaces, addresses, routes and
+    // rules that it had, so nobody need look.
+    std::uint64_t changes() const noexcept { return changes_; }
+    // Changes that number, since requests may have been lost.
+    void doubt_all() noexcept { ++changes_; }
     // Call every 100 ms.
     void step();
 
@@ -43,9 +48,11 @@ class reconciler {
     struct account {
         kernel_wish wish;
         std::map<std::pair<std::uint32_t, net::ip_prefix>, int> results;  // by table and prefix
-        std::uint64_t due_at = 0;  // the step of the next restoration
+        std::uint64_t due_at = 0;   // the step of the next restoration
+        std::uint64_t changes = 0;  // changes() at the last one
     };
 
+    bool is_due(const account& kept) const noexcept;
     void apply(owner who, kernel_wish wish);
     void settle(account& kept, kernel_wish wish);
     int carry_out(const kernel_step& step);
@@ -55,6 +62,8 @@ class reconciler {
 
     const daemon_config& config_;
     net::netlink& kernel_;
+    net::kernel_news news_;
+    std::uint64_t changes_ = 1;
     std::map<owner, account> accounts_;
     kernel_wish detours_;  // the members that expire, of all owners
     account ways_;         // for the diversions of all owners

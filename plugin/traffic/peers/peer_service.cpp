@@ -222,7 +222,9 @@ void peer_service::act(const peer_carrier::actions& todo) {
         reconciler_.doubt(reconciler::owner::peers);
     }
     if (++ticks_ % peer_carrier::steps_per_upkeep == 0) {
-        ring_.check_route_interface();
+        if (std::exchange(checked_changes_, reconciler_.changes()) != reconciler_.changes()) {
+            ring_.check_route_interface();
+        }
         has_to_route_ = true;
     }
     if (has_to_route_) {

@@ -73,6 +73,7 @@ class peer_service {
     std::optional<net::neighbour_socket> arp_;
     background_job<subnet_scope> scope_job_{"dhb-subnets"};
     background_job<filter_verdicts> filter_job_{"dhb-filters"};
+    std::uint64_t checked_changes_ = 0;
     bool has_to_route_ = false;
     unsigned ticks_ = 0;
     net::datagram_inbox inbox_;
