@@ -90,7 +90,11 @@ void cluster_session::tick() {
     if (handlers_.on_tick) {
         handlers_.on_tick();
     }
-    ticks_.expires_after(tick_interval);
+    tick_after(tick_interval);
+}
+
+void cluster_session::tick_after(std::chrono::milliseconds wait) {
+    ticks_.expires_after(wait);
     ticks_.async_wait([this](const boost::system::error_code& error) {
         if (!error) {
             tick();
@@ -127,6 +131,13 @@ void cluster_session::take(const watch::interconnect_input& input) {
         agent_->drills().on_events(events);
     }
     set_pace();
+    // At rest, the reports stand in for the ticks, which return when one is overdue.
+    if (is_resting_ && std::holds_alternative<corosync::link_report>(input)) {
+        tick_after(watch::corosync_client::resting_interval_most + tick_interval);
+        if (handlers_.on_tick) {
+            handlers_.on_tick();
+        }
+    }
 }
 
 void cluster_session::set_pace() {
@@ -135,9 +146,12 @@ void cluster_session::set_pace() {
                               return !node.is_member || (node.on_network && node.on_ring);
                           });
     const bool has_drill = agent_ && agent_->drills().participant().is_active();
+    const bool may_rest = is_whole && !has_drill && handlers_.is_covered && handlers_.is_covered();
+    if (std::exchange(is_resting_, may_rest) && !may_rest) {
+        tick_after(tick_interval);
+    }
     if (client_) {
-        client_->set_resting(is_whole && !has_drill && handlers_.is_covered &&
-                             handlers_.is_covered());
+        client_->set_resting(may_rest);
     }
 }
 

@@ -35,7 +35,7 @@ class cluster_session {
     struct handlers {
         // Called for each event. state() already includes the event.
         std::function<void(const watch::interconnect_event&)> on_event;
-        std::function<void()> on_tick;    // every tick_interval
+        std::function<void()> on_tick;    // every tick_interval, or less often while is_covered
         std::function<void()> on_signal;  // SIGTERM or SIGINT; if unset, the signal stops the loop
         // Whether something else would announce a fault before knet finds it. If it has changed,
         // call set_pace().
@@ -70,6 +70,7 @@ class cluster_session {
     void take(const watch::interconnect_input& input);
     void make_agent();
     void tick();
+    void tick_after(std::chrono::milliseconds wait);
     void wait_for_signal();
 
     options options_;
@@ -81,6 +82,7 @@ class cluster_session {
     watch::node_names names_;
     boost::asio::signal_set signals_;
     boost::asio::steady_timer ticks_;
+    bool is_resting_ = false;
     boost::system::error_code refused_;
     std::optional<group_agent> agent_;
     std::optional<watch::corosync_client> client_;

@@ -198,6 +198,7 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
             return;
         }
         is_polling_ = true;
+        sign_of_life_at_ = std::chrono::steady_clock::now();  // a prompt report is sign enough
         auto report = corosync::read_link_states(links_, node_ids_, [this] { on_sign_of_life(); });
         if (report) {
             // Ask only if it matters, so that the report of a lost network does not wait.
@@ -206,11 +207,13 @@ class corosync_client::worker : public std::enable_shared_from_this<worker> {
                 report->in_maintenance = maintenance_.nodes();
             }
             pass_on(std::move(*report));
-        } else if (report.error() != corosync::to_error(CS_ERR_TRY_AGAIN)) {
+        } else if (report.error() == corosync::to_error(CS_ERR_TRY_AGAIN)) {
+            pass_on(sign_of_life{});
+        } else {
             give_up(report.error());
             return;
         }
-        const auto rest = std::min(4 * how_.poll_interval, resting_interval_most);
+        const auto rest = std::min(10 * how_.poll_interval, resting_interval_most);
         after(timer_, is_resting_ ? rest : how_.poll_interval, [this] { poll(); });
     }
 

@@ -29,7 +29,7 @@ namespace diskhb::watch {
 class corosync_client {
   public:
     static constexpr std::size_t unsent_max = 4096;
-    static constexpr std::chrono::milliseconds resting_interval_most{400};
+    static constexpr std::chrono::milliseconds resting_interval_most{1000};
 
     struct options {
         std::chrono::milliseconds poll_interval{100};
@@ -61,7 +61,7 @@ class corosync_client {
     // when the connection is lost.
     bool send(std::vector<std::byte> message);
 
-    // While the caller would learn of a fault in another way, the polls are four times as far
+    // While the caller would learn of a fault in another way, the polls are ten times as far
     // apart, but at most resting_interval_most. The end of that rest polls at once.
     void set_resting(bool is_resting);
 

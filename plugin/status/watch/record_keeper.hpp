@@ -23,7 +23,8 @@ class record_keeper {
     record_keeper(boost::asio::io_context& loop, std::string socket, const std::string& folder,
                   handlers call);
 
-    // Call several times a second. It makes no system call unless there is work.
+    // Call every second, and more often unless is_calm(). It makes no system call unless there is
+    // work.
     void tick();
     // diskhbd may have started.
     void hurry();
@@ -32,7 +33,7 @@ class record_keeper {
 
     control::node_record record(const record_span& span);
     // Whether diskhbd sees nothing amiss, and will say so when it does.
-    bool is_calm() const noexcept { return is_calm_; }
+    bool is_calm() const noexcept { return is_calm_ && !ask_at_; }
 
   private:
     using clock = record_store::clock;
