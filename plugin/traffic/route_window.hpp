@@ -40,7 +40,9 @@ class route_window {
             looked_ = now;
             take_count(packets_in(std::forward<Look>(look)(node_id)));
         }
-        return unread_ + kept < std::min(unread_most + earned_, limit_);
+        // The present period counts too, since TCP's slow start doubles its flight far sooner.
+        const auto earned = std::clamp(read_, earned_, earned_most);
+        return unread_ + kept < std::min(unread_most + static_cast<std::uint64_t>(earned), limit_);
     }
     // `look` may call this.
     void limit_to(std::uint64_t packets) { limit_ = packets; }
@@ -71,8 +73,8 @@ class route_window {
     void take_count(std::uint64_t unread) {
         read_ += static_cast<std::int64_t>(std::exchange(unread_, unread) - unread);
         if (const auto period = looked_ - period_began_; period >= backlog_most) {
-            earned_ = static_cast<std::uint64_t>(std::clamp<std::int64_t>(
-                std::exchange(read_, 0) * backlog_most / period, 0, earned_most));
+            earned_ = std::clamp<std::int64_t>(std::exchange(read_, 0) * backlog_most / period, 0,
+                                               earned_most);
             period_began_ = looked_;
         }
     }
@@ -81,8 +83,8 @@ class route_window {
     std::chrono::nanoseconds looked_{0};
     std::chrono::nanoseconds period_began_{0};
     std::uint64_t unread_ = 0;
-    std::int64_t read_ = 0;  // in this period
-    std::uint64_t earned_ = 0;
+    std::int64_t read_ = 0;    // in this period
+    std::int64_t earned_ = 0;  // in the last one
     std::uint64_t limit_ = UINT64_MAX;
     std::deque<datagram> sent_;  // those that may be unread
     std::uint64_t in_sent_ = 0;  // their packets

@@ -63,6 +63,16 @@ TEST_F(route_window_test, grows_only_by_what_the_node_reads_in_a_short_time) {
     EXPECT_EQ(flood(10), route_window::unread_most + 800);
 }
 
+TEST_F(route_window_test, drops_nothing_of_a_stream_that_doubles_in_each_round_trip) {
+    for (std::uint64_t flight = 10; flight < route_window::earned_most; flight *= 2) {
+        for (; unread_ < flight; ++unread_) {
+            ASSERT_TRUE(send()) << unread_ << " of " << flight;
+        }
+        now_ += 5ms;
+        unread_ = 0;
+    }
+}
+
 TEST_F(route_window_test, forgets_merged_packets_once_they_are_read) {
     ASSERT_TRUE(send());
     window_.on_sent(route_window::unread_most);
