@@ -75,7 +75,7 @@ TEST_F(route_window_test, drops_nothing_of_a_stream_that_doubles_in_each_round_t
 
 TEST_F(route_window_test, forgets_merged_packets_once_they_are_read) {
     ASSERT_TRUE(send());
-    window_.on_sent(route_window::unread_most);
+    window_.on_sent(route_window::unread_most + 1);  // the first packet, once read, earns one
     unread_ = 1;
     now_ += 1ms;
     EXPECT_FALSE(send());
