@@ -7,26 +7,25 @@ import pathlib
 import re
 import time
 
-import cost
 import report
 from installed import DefaultLab
-from load_rows import MTU_DISCOVERY_S
 from meter import Meter
 from plain_lab import PlainLab
 from sandbox import wait_until
 from service_lab import ServiceLab
 
+# Or a busy machine makes the volume look slow, and the set-up then makes knet ping five times a second.
+UNMEASURED = ("--seconds", "0")
 STAND_IN = "systemctl supervise"  # polls where systemd would not
-# By the number of nodes: the most that diskhb may add to a node, and the most requests to the volume.
-GOALS = {2: {"wakes": 70}, 16: {"packets": 160, "percent": 1, "requests": 320}}
 PAUSE_S = 0.3
+SETTLE_S = 15
 
 
 def _totals(lab):
     """Processor seconds and wake-ups by thread, the seconds of the children that have ended, and the packets sent."""
-    seconds, wakes, packets = collections.Counter(), collections.Counter(), 0
+    seconds, wakes, packets = (collections.Counter() for _ in range(3))
     for node in lab.nodes:
-        packets += int(node.log_text("/sys/class/net/eth0/statistics/tx_packets"))
+        packets["eth0"] += int(node.log_text("/sys/class/net/eth0/statistics/tx_packets"))
         for process in (pathlib.Path(f"/proc/{pid}") for pid, line in PlainLab.processes(lab, node).items() if STAND_IN not in line):
             with contextlib.suppress(OSError):
                 program = (process / "comm").read_text("utf-8").strip()
@@ -39,20 +38,20 @@ def _totals(lab):
     return seconds, wakes, packets
 
 
-def _idle(lab, seconds):
-    time.sleep(15)
+def idle(lab, seconds):
+    """The mean node's share of a CPU and its wake-ups a second, by thread, and its packets a second."""
     before = _totals(lab)
     time.sleep(seconds)
     used, wakes, packets = (end - begin for begin, end in zip(before, _totals(lab)))
     scale = seconds * len(lab.nodes)
     return {"percent": {name: 100 * each / scale for name, each in used.items()},
-            "wakes": {name: each / scale for name, each in wakes.items()}, "packets": packets / scale}
+            "wakes": {name: each / scale for name, each in wakes.items()}, "packets": {"eth0": packets["eth0"] / scale}}
 
 
-def _added(raw, what, shown):
-    """A note on the threads that have gained the most."""
+def added(raw, what, shown, count=12):
+    """The threads that have gained the most."""
     gains = collections.Counter(raw["diskhb"][what]) - collections.Counter(raw["control"][what])
-    return "added: " + ", ".join(f"{name} {shown.format(gain)}" for name, gain in gains.most_common(12))
+    return ", ".join(f"{name} {shown.format(gain)}" for name, gain in gains.most_common(count))
 
 
 def node(options, raw):
@@ -63,39 +62,15 @@ def node(options, raw):
         lab.checks_json = False
         for each in lab.nodes if options.release_root else ():
             each.run(["cp", "-r", f"{options.release_root}/usr/lib/ocf", "/usr/lib/"])
-        raw["control"] = _idle(lab, seconds)
+        time.sleep(SETTLE_S)
+        raw["control"] = idle(lab, seconds)
         lab.set_up(say=lambda _: None)
-        raw["diskhb"] = _idle(lab, seconds)
-    sides = raw["diskhb"], raw["control"]
-    yield report.compared("idle node: CPU of all processes", "file", *([sum(each["percent"].values())] for each in sides), "{:.2f} %",
-                          note=_added(raw, "percent", "{:.2f}"))
-    yield report.compared("  wake-ups", "file", *([sum(each["wakes"].values())] for each in sides), "{:.0f}/s", note=_added(raw, "wakes", "{:.0f}"))
-    yield report.compared("  packets sent on the network", "file", *([each["packets"]] for each in sides), "{:.0f}/s")
-
-
-def _at_most(what, ours, control, shown, most, note=""):
-    """The goal is for the difference."""
-    return report.row(what, "file", shown.format(ours), shown.format(control), [ours / control] if control else [],
-                      f"<= {most} more" if most else "", ours - control <= most if most else None, note)
-
-
-def sizes(options, raw):
-    """Idle clusters of 2 and 16 nodes without Pacemaker, before and after the set-up."""
-    seconds = MTU_DISCOVERY_S * (1 if options.quick else 4)
-    for count in options.nodes or GOALS:
-        found, goals = raw.setdefault(str(count), {}), GOALS.get(count, {})
-        with DefaultLab("bench_sizes", nodes=count, volume="file") as lab:
-            lab.checks_json = False
-            control = found["control"] = _idle(lab, 10 if options.quick else seconds)
-            lab.set_up(say=lambda _: None)
-            wait_until(lambda lab=lab: all(each.ring_status()["slow_polling"] for each in lab.nodes), 120, "a spare ring", 1)
-            ours = found["diskhb"] = _idle(lab, seconds)
-            rates = found["rates"] = cost.rates(lab.nodes, lambda: time.sleep(seconds))
-        yield _at_most(f"idle node of {count}: packets sent", ours["packets"], control["packets"], "{:.0f}/s", goals.get("packets"))
-        for key, what, shown, each in (("percent", "  share of a CPU", "{:.2f} %", "{:.2f}"), ("wakes", "  wake-ups", "{:.0f}/s", "{:.0f}")):
-            yield _at_most(what, sum(ours[key].values()), sum(control[key].values()), shown, goals.get(key), _added(found, key, each))
-        yield _at_most("  requests of all nodes to the volume", count * (rates["reads"] + rates["writes"]), 0, "{:.0f}/s", goals.get("requests"),
-                       f"a node: {rates['reads']:.1f} reads/s and {rates['writes']:.1f} writes/s")
+        time.sleep(SETTLE_S)
+        raw["diskhb"] = idle(lab, seconds)
+    for what, key, shown in (("idle node: percent of a CPU", "percent", "{:.2f}"), ("  wake-ups a second", "wakes", "{:.0f}"),
+                             ("  packets a second", "packets", "{:.0f}")):
+        yield report.compared(what, "file", *([sum(raw[side][key].values())] for side in ("diskhb", "control")), shown,
+                              note="added: " + added(raw, key, shown))
 
 
 def _failed_sends(nodes):
@@ -125,7 +100,7 @@ def lost_node(options, raw):
         with DefaultLab("bench_lost", nodes=count, volume="file") as lab:
             lab.checks_json = False
             if side == "diskhb":
-                lab.set_up(say=lambda _: None)
+                lab.set_up(say=lambda _: None, options=UNMEASURED)
             for each in lab.nodes if options.quick else ():
                 each.run(["sysctl", "-qw", "net.ipv4.neigh.eth0.retrans_time_ms=100"])
             raw[side] = _beside_lost_node(lab, seconds)

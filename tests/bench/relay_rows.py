@@ -47,7 +47,7 @@ while client := listener.accept()[0]:
 """
 
 
-def _volume_mb_per_s(lab):
+def volume_mb_per_s(lab):
     """While n1 writes and n2 reads, 1 MiB at a time."""
     began, count = time.monotonic(), 200
     copies = [node.popen(["dd", *words, "bs=1M", f"count={count}", "conv=notrunc", "status=none"]) for node, words in (
@@ -58,7 +58,7 @@ def _volume_mb_per_s(lab):
     return count * 2**20 / 1e6 / (time.monotonic() - began)
 
 
-def _stream_mb_per_s(lab, address, seconds, retransmits, *words):
+def stream_mb_per_s(lab, address, seconds, retransmits, *words):
     time.sleep(0.3)  # the server refuses a client until it has closed the last one's connections
     said = json.loads(output(lab.first, "iperf3", "--json", "--time", str(seconds), "--client", address, *words))
     if "error" in said:
@@ -76,33 +76,43 @@ def _with_requests(lab, turns, measure):
                    f"for each of the latter, {rates['cpu']:.0%} of a processor")
 
 
+def relay_lab():
+    lab = RelayLab("bench_relay", nodes=2, volume="far", volume_bytes=1 << 30)
+    lab.checks_json = False
+    return lab
+
+
+def cut_off(lab, options, setup_options=()):
+    """Sets the relay up, starts the servers, and pulls n1's cable. Measure the volume before, since that overwrites it."""
+    lab.set_up(lambda _: None, ["--relay", *setup_options])
+    for node in lab.nodes:
+        # A LUN gets io_uring by default, but this volume is a file.
+        set_ring_options(lab, node, ['io = "uring"', *options.ring_option])
+    lab.wait_whole(60)
+    lab.first.popen([sys.executable, "-c", ANSWERS])
+    for host in (lab.campus.far, lab.nodes[1]):
+        host.popen(["iperf3", "--server"], stdout=subprocess.DEVNULL)
+    lab.cut("n1")
+    lab.neighbour()
+    wait_link(lab, 0, False, 20, [lab.first])
+
+
 def relay(options, raw):
-    """Two nodes. The baselines come first, since they overwrite the volume."""
     turns, seconds = (3, 2) if options.quick else (5, 6)
-    with RelayLab("bench_relay", nodes=2, volume="far", volume_bytes=1 << 30) as lab:
-        lab.checks_json = False
+    with relay_lab() as lab:
         four_ms = raw["four_requests_ms"] = [float(output(lab.first, sys.executable, "-c", FOUR_REQUESTS, lab.volume.path(lab.first)))
                                              for _ in range(turns)]
-        of_volume = raw["volume"] = [_volume_mb_per_s(lab) for _ in range(3 * turns)]
-        lab.set_up(lambda _: None, ["--relay"])
-        for node in lab.nodes:
-            # A LUN gets io_uring by default, but this volume is a file.
-            set_ring_options(lab, node, ['io = "uring"', *options.ring_option])
-        lab.wait_whole(60)
-        lab.first.popen([sys.executable, "-c", ANSWERS])
-        for host in (lab.campus.far, lab.nodes[1]):
-            host.popen(["iperf3", "--server"], stdout=subprocess.DEVNULL)
-        lab.cut("n1")
-        lab.neighbour()
-        wait_link(lab, 0, False, 20, [lab.first])
+        of_volume = raw["volume"] = [volume_mb_per_s(lab) for _ in range(3 * turns)]
+        cut_off(lab, options)
         raw["queries"], note = _with_requests(lab, turns, lambda: float(output(lab.campus.far, sys.executable, "-c", QUERIES, OWN, str(seconds))))
         yield report.compared("relay: a query, against four requests", "far", raw["queries"], four_ms, "{:.1f} ms", most=1.3, note=note)
         meter, began = Meter(lab), time.monotonic() + 1
         for what, address, words, goal in (("relay: a download from the node", FAR[0], [], 0.6), ("  four at once", FAR[0], ["--parallel", "4"], None),
+                                           ("  one with CUBIC", FAR[0], ["--congestion", "cubic"], None),
                                            ("  an upload to it", FAR[0], ["--reverse"], None),
                                            ("  TCP between the nodes", config.network_address(2), [], None)):
             retransmits = []
-            raw[what], note = _with_requests(lab, turns, functools.partial(_stream_mb_per_s, lab, address, seconds, retransmits, *words))
+            raw[what], note = _with_requests(lab, turns, functools.partial(stream_mb_per_s, lab, address, seconds, retransmits, *words))
             note += f"; retransmits: {', '.join(map(str, retransmits))}"
             yield report.compared(what, "far", raw[what], [median(of_volume)] * turns, "{:.0f} MB/s", least=goal, note=note)
         pause_s = raw["pause_s"] = max(meter.longest_s(node, began, time.monotonic()) for node in lab.nodes)
