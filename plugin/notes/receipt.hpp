@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The datagram that acknowledges knet's packets (doc/design/path-choice.md, "Receipts"), and the
+// The datagram that acknowledges knet's packets (doc/design/traffic.md, "Receipts"), and the
 // book from which it is written. No I/O, and no allocation; not thread-safe.
 #pragma once
 
