@@ -16,8 +16,8 @@ std::vector<verb> add_verbs(CLI::App& app) {
         }
     };
     // The bash completion takes the verbs from all lines after the first title.
-    add_group("Subcommands",
-              {add_setup, add_status, add_history, add_check, add_drill, add_report, add_metrics});
+    add_group("Subcommands", {add_setup, add_status, status::add_history, status::add_check,
+                              add_drill, add_report, add_metrics});
     add_group("To look closer", {add_top, add_watch, add_ping, add_verdict});
     add_group("For volumes", {add_maintenance, add_measure, add_format, add_info, add_slot,
                               add_dump, add_capture});

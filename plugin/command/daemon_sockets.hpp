@@ -31,9 +31,10 @@ inline void add_socket_options(CLI::App& command, daemon_sockets& sockets) {
 
 // Adds the subcommand "status" for the daemon that replies with `Status`.
 template <class Status>
-verb add_status_of(CLI::App& parent, const char* description, const std::string& usual_socket,
-                   std::string (*text_of)(const Status&),
-                   std::function<std::string(const status_answer<Status>&)> attributes_of) {
+verb add_status_of(
+    CLI::App& parent, const char* description, const std::string& usual_socket,
+    std::string (*text_of)(const Status&),
+    std::function<std::string(const control::status_answer<Status>&)> attributes_of) {
     struct flags {
         std::string socket;
         bool json = false;

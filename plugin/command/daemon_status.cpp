@@ -16,13 +16,14 @@ namespace {
 
 // Keeps `why` up to date for the error that it may throw.
 control::json demand_status(const std::string& socket, const std::string& daemon,
-                            std::chrono::milliseconds timeout, absence& why) {
+                            std::chrono::milliseconds timeout, control::absence& why) {
     try {
         control::control_client client(socket, daemon);
-        why = absence::busy;
+        why = control::absence::busy;
         auto reply = client.ask({{"verb", "status"}}, timeout);
         if (const auto waits = reply.find("waiting_for"); waits != reply.end()) {
-            why = *waits == daemon::maintenance_text ? absence::maintenance : absence::starting;
+            why = *waits == control::maintenance_text ? control::absence::maintenance
+                                                      : control::absence::starting;
         }
         return client.accepted(std::move(reply));
     } catch (const setup_error& problem) {
@@ -41,7 +42,7 @@ control::json demand_status(const std::string& socket, const std::string& daemon
 
 control::json status_reply(const std::string& socket, const std::string& daemon,
                            std::chrono::milliseconds timeout) {
-    absence ignored{};
+    control::absence ignored{};
     return demand_status(socket, daemon, timeout, ignored);
 }
 
@@ -66,10 +67,10 @@ control::json printable_reply(const control::json& reply) {
     return reply;
 }
 
-status_answer<control::json> status_reply_if_any(const std::string& socket,
-                                                 const std::string& daemon,
-                                                 std::chrono::milliseconds timeout) {
-    auto why = absence::stopped;
+control::status_answer<control::json> status_reply_if_any(const std::string& socket,
+                                                          const std::string& daemon,
+                                                          std::chrono::milliseconds timeout) {
+    auto why = control::absence::stopped;
     try {
         return {demand_status(socket, daemon, timeout, why), {}};
     } catch (const setup_error& problem) {

@@ -46,13 +46,13 @@ inline const char* maintenance_attribute(bool is_planned) {
 
 // These do not treat an unresponsive daemon as an error. They throw setup_error only if the caller
 // lacks permission (exit_permission).
-status_answer<control::json> status_reply_if_any(const std::string& socket,
-                                                 const std::string& daemon,
-                                                 std::chrono::milliseconds timeout);
+control::status_answer<control::json> status_reply_if_any(const std::string& socket,
+                                                          const std::string& daemon,
+                                                          std::chrono::milliseconds timeout);
 
 template <class Status>
-status_answer<Status> ask_status_if_any(const std::string& socket,
-                                        std::chrono::milliseconds timeout = status_timeout) {
+control::status_answer<Status> ask_status_if_any(
+    const std::string& socket, std::chrono::milliseconds timeout = status_timeout) {
     const auto answer = status_reply_if_any(socket, Status::daemon, timeout);
     return {answer.status ? std::optional(read_status<Status>(*answer.status)) : std::nullopt,
             answer.problem, answer.why};

@@ -141,7 +141,7 @@ toml::table parse_toml(std::string_view text, const std::string& path) {
                       "is not a valid table; valid tables are [corosync], [cluster], [control], "
                       "[process], "
                       "[paths], [seal], [[ring]], [[route]] and [quorum]" +
-                          suggestion(key, known));
+                          config::suggestion(key, known));
         }
     }
     return root;
@@ -151,7 +151,7 @@ std::string corosync_path_in(const toml::table& root, const std::string& path) {
     auto section = top_of(root, path).section("corosync");
     auto conf_path = section.text("conf").value_or("/etc/corosync/corosync.conf");
     section.refuse_unknown_keys();
-    return has_host_list(root) ? path : conf_path;
+    return config::has_host_list(root) ? path : conf_path;
 }
 
 std::string key_file_of(const std::string& path) {
@@ -176,7 +176,8 @@ bool were_rings_sealed(const toml::table& root, const link_question& was_sealed)
 corosync::corosync_conf read_cluster(const toml::table& root, const std::string& path,
                                      const host_questions& host) {
     const auto conf_path = corosync_path_in(root, path);
-    auto conf = has_host_list(root) ? host_list_in(root, path) : host.corosync_conf(conf_path);
+    auto conf = config::has_host_list(root) ? config::host_list_in(root, path)
+                                            : host.corosync_conf(conf_path);
     if (conf.totem.cluster_name.empty()) {
         throw setup_error(
             exit_config,

@@ -7,10 +7,10 @@
 
 #include "plugin/config/ring_config.hpp"
 
-namespace diskhb::daemon {
+namespace diskhb::config {
 namespace {
 
-std::string plain_name(toml_section& section) {
+std::string plain_name(daemon::toml_section& section) {
     constexpr std::size_t bytes_most = 63;
     auto name = section.required_text("name");
     if (name.size() > bytes_most || !std::ranges::all_of(name, [](unsigned char each) {
@@ -21,14 +21,14 @@ std::string plain_name(toml_section& section) {
     return name;
 }
 
-bool is_ipv6(toml_section& host) {
+bool is_ipv6(daemon::toml_section& host) {
     return host.required_text("address").find(':') != std::string::npos;
 }
 
 // These addresses are never routed (RFC 2544).
 std::string ring_prefix(unsigned link) { return fmt::format("198.18.{}.", link); }
 
-std::string host_entry(toml_section& host, const std::set<unsigned>& links,
+std::string host_entry(daemon::toml_section& host, const std::set<unsigned>& links,
                        std::set<std::string>& taken) {
     const auto id = host.integer("id", 1, 254);
     const auto name = plain_name(host);
@@ -65,7 +65,7 @@ std::string host_entry(toml_section& host, const std::set<unsigned>& links,
 }  // namespace
 
 corosync::corosync_conf host_list_in(const toml::table& root, const std::string& path) {
-    auto top = top_of(root, path);
+    auto top = daemon::top_of(root, path);
     for (const char* const table : {"corosync", "quorum"}) {
         if (top.has(table)) {
             top.fail(table, "needs Corosync; delete this table, or [cluster]");
@@ -102,11 +102,11 @@ corosync::corosync_conf host_list_in(const toml::table& root, const std::string&
 corosync::corosync_conf read_node_file(const std::string& path) {
     toml::table root;
     try {
-        root = parse_toml(read_text(path), path);
+        root = daemon::parse_toml(daemon::read_text(path), path);
     } catch (const setup_error&) {
         return corosync::read_corosync_conf(path);  // which is never valid TOML
     }
     return has_host_list(root) ? host_list_in(root, path) : corosync::read_corosync_conf(path);
 }
 
-}  // namespace diskhb::daemon
+}  // namespace diskhb::config

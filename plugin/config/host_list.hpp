@@ -4,7 +4,7 @@
 
 #include "plugin/config/cluster_config.hpp"
 
-namespace diskhb::daemon {
+namespace diskhb::config {
 
 inline bool has_host_list(const toml::table& root) { return root.contains("cluster"); }
 
@@ -14,4 +14,4 @@ corosync::corosync_conf host_list_in(const toml::table& root, const std::string&
 // Reads a corosync.conf, or a diskhb.toml with that table. Throws setup_error.
 corosync::corosync_conf read_node_file(const std::string& path);
 
-}  // namespace diskhb::daemon
+}  // namespace diskhb::config

@@ -8,7 +8,7 @@
 
 #include "plugin/corosync/conf/corosync_conf.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::config {
 
 // A link is up again after pong_count + 1 pongs (received_pong in libknet).
 inline std::chrono::milliseconds knet_delay_of(const corosync::corosync_conf& conf) {
@@ -22,4 +22,4 @@ inline std::chrono::milliseconds knet_delay_of(const corosync::corosync_conf& co
     return std::chrono::milliseconds(longest_ms);
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::config

@@ -4,11 +4,11 @@
 
 #include "plugin/config/toml_section.hpp"
 
-namespace diskhb::daemon {
+namespace diskhb::config {
 
 // There is no level below "info": the history of a node must stay in its journal.
-inline bool wants_debug_messages(toml_section& process) {
+inline bool wants_debug_messages(daemon::toml_section& process) {
     return process.choice("log_level", {"info", "debug"}).value_or(0) == 1;
 }
 
-}  // namespace diskhb::daemon
+}  // namespace diskhb::config

@@ -5,7 +5,7 @@
 
 #include "plugin/notes/path_view.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::config {
 
 namespace {
 
@@ -13,13 +13,13 @@ using std::chrono::milliseconds;
 
 constexpr milliseconds knet_tick{200};  // KNET_THREADS_TIMERES
 
-void choose_tapped(const nodelist_facts& facts, path_config& paths) {
+void choose_tapped(const ringd::nodelist_facts& facts, path_config& paths) {
     for (unsigned link = 0; link < corosync::link_count_max; ++link) {
         if (!facts.conf.links[link].configured || facts.ring_links.contains(link)) {
             continue;
         }
         if (const auto why = why_not_copied(facts.conf, link); why.empty()) {
-            paths.tapped |= static_cast<link_set>(1U << link);
+            paths.tapped |= static_cast<notes::link_set>(1U << link);
         } else if (paths.must_avoid_faulty_network) {
             paths.problems.push_back(
                 fmt::format("no packet of link {} is duplicated: {}", link, why));
@@ -79,7 +79,7 @@ std::string why_not_copied(const corosync::corosync_conf& conf, unsigned link) {
     return {};
 }
 
-path_config read_paths(daemon::toml_section section, const nodelist_facts& facts) {
+path_config read_paths(daemon::toml_section section, const ringd::nodelist_facts& facts) {
     const corosync::corosync_conf& conf = facts.conf;
     path_config paths;
     paths.rules.node_id = facts.node_id;
@@ -107,15 +107,15 @@ path_config read_paths(daemon::toml_section section, const nodelist_facts& facts
     if (paths.avoids_faulty_network) {
         choose_tapped(facts, paths);
     }
-    if (conf.nodes.size() > path_view::entries_max + 1) {
+    if (conf.nodes.size() > notes::path_view::entries_max + 1) {
         paths.problems.push_back(
             fmt::format("with more than {} nodes, they cannot tell each other about their paths",
-                        path_view::entries_max + 1));
+                        notes::path_view::entries_max + 1));
     }
     return paths;
 }
 
-path_config read_host_paths(daemon::toml_section section, const nodelist_facts& facts) {
+path_config read_host_paths(daemon::toml_section section, const ringd::nodelist_facts& facts) {
     for (const char* const key : {"avoid_faulty_network", "client_networks", "cut_off_after_s",
                                   "max_on_ring_s", "relay", "stop_deadline_s"}) {
         if (section.has(key)) {
@@ -154,4 +154,4 @@ std::string describe(const path_config& paths) {
     return text;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::config

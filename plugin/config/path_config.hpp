@@ -11,7 +11,7 @@
 #include "plugin/config/peer_config.hpp"
 #include "plugin/net/packet.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::config {
 
 struct path_config {
     struct link {
@@ -23,8 +23,8 @@ struct path_config {
     bool avoids_faulty_network = false;
     // The file asks for that. Otherwise it is no problem if the host does not allow it.
     bool must_avoid_faulty_network = false;
-    link_set tapped = 0;    // the network links whose lost packets are copied
-    net::knet_traits knet;  // only how it encrypts
+    notes::link_set tapped = 0;  // the network links whose lost packets are copied
+    net::knet_traits knet;       // only how it encrypts
     path_rules rules;
     std::vector<std::string> client_networks;  // interfaces; empty: diskhbd finds them
     std::string qnetd_host;
@@ -42,11 +42,11 @@ struct path_config {
 // Why the packets of this network link cannot be copied, with the remedy; usually empty.
 std::string why_not_copied(const corosync::corosync_conf& conf, unsigned link);
 
-path_config read_paths(daemon::toml_section section, const nodelist_facts& facts);
+path_config read_paths(daemon::toml_section section, const ringd::nodelist_facts& facts);
 // The same beside [cluster].
-path_config read_host_paths(daemon::toml_section section, const nodelist_facts& facts);
+path_config read_host_paths(daemon::toml_section section, const ringd::nodelist_facts& facts);
 
 // Human-readable lines.
 std::string describe(const path_config& paths);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::config

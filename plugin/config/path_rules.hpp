@@ -9,7 +9,7 @@
 
 #include "plugin/notes/path_view.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::config {
 
 // The key `services`: whether the ring closes to a node that its clients may have lost. With `move`
 // it does so although a relay serves them.
@@ -82,4 +82,4 @@ struct vote_count {
     bool may_be_ignored = false;  // the manager may fail over without quorum
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::config

@@ -173,7 +173,7 @@ void read_peers(daemon::toml_section& section, const std::string& interface,
     }
     peers.ring = interface;
     read_ports(section, facts.conf, peers);
-    peers.knet_delay = knet_delay_of(facts.conf);
+    peers.knet_delay = config::knet_delay_of(facts.conf);
     add_nodelist_paths(facts, peers);
     add_listed_paths(
         read_address_lists(section.section("peer_addresses", "[ring.peer_addresses]"), facts),

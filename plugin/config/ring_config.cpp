@@ -276,7 +276,7 @@ bool does_realtime_help(const corosync::corosync_conf& conf, const daemon::host_
 void read_scheduling(daemon::toml_section section, const corosync::corosync_conf& conf,
                      const daemon::host_questions& host, daemon_config& config) {
     const auto realtime = section.boolean_or_auto("realtime");
-    (void)daemon::wants_debug_messages(section);  // only checks it
+    (void)config::wants_debug_messages(section);  // only checks it
     section.refuse_unknown_keys();
     config.realtime = realtime.value_or(false);
     if (realtime.value_or(does_realtime_help(conf, host))) {
@@ -326,7 +326,7 @@ void read_peer_keys(std::vector<daemon::toml_section>& rings, const toml::table&
     const bool is_asked =
         std::ranges::any_of(rings, [](auto& ring) { return ring.boolean("peers", false); });
     peers.is_implied = std::ranges::none_of(rings, [](auto& ring) { return ring.has("peers"); }) &&
-                       !daemon::has_host_list(root) && implies_peers(config.rings);
+                       !config::has_host_list(root) && implies_peers(config.rings);
     const bool probes = config.paths.avoids_faulty_network || peers.is_implied;
     if (probes && !is_asked && root["paths"]["avoid_faulty_network"] != true) {
         peers.port = free_peer_port(facts.conf);
@@ -367,14 +367,14 @@ daemon_config build(const toml::table& root, const std::string& path,
         facts.ring_links.insert(ring.link);
     }
     auto paths = top.section("paths");
-    read_relay_keys(paths, config.peers);
-    config.paths =
-        daemon::has_host_list(root) ? read_host_paths(paths, facts) : read_paths(paths, facts);
+    config::read_relay_keys(paths, config.peers);
+    config.paths = config::has_host_list(root) ? config::read_host_paths(paths, facts)
+                                               : config::read_paths(paths, facts);
     read_peer_keys(rings, root, facts, config);
     if (config.paths.avoids_faulty_network) {
         add_nodelist_paths(facts, config.peers);
     }
-    check_relay_keys(paths, config.peers);
+    config::check_relay_keys(paths, config.peers);
     read_routes(top, conf, host, config);
     refuse_interface_twins(path, config.rings);
     config.unresolved = unresolved_names(conf, host, config);

@@ -93,7 +93,7 @@ struct daemon_config {
     std::vector<ring_config> rings;
     std::vector<route_config> routes;  // including routes that this node neither uses nor carries
     peer_config peers;  // has the paths of the nodelist also for paths.avoids_faulty_network
-    path_config paths;
+    config::path_config paths;
     std::vector<net::ip_address> cluster_addresses;  // addresses of all nodes on all links; sorted
     // Host names that do not resolve yet. The rings do not need them; diskhbd looks them up again
     // later.

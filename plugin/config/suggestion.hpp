@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-namespace diskhb::daemon {
+namespace diskhb::config {
 
 // Whether at most `slips` missing, extra, wrong or swapped letters make the difference.
 inline bool is_near(std::string_view one, std::string_view two, std::size_t slips) {
@@ -39,4 +39,4 @@ inline std::string suggestion(std::string_view typed, const std::vector<std::str
     return "";
 }
 
-}  // namespace diskhb::daemon
+}  // namespace diskhb::config

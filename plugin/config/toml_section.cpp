@@ -181,7 +181,7 @@ void toml_section::refuse_misspelt_keys() const {
     std::ranges::copy_if(taken_, std::back_inserter(missing),
                          [&](const auto& key) { return !has(key); });
     for (const auto& [key, node] : table_) {
-        if (const auto meant = suggestion(key, missing);
+        if (const auto meant = config::suggestion(key, missing);
             !meant.empty() && !taken_.contains(key.str())) {
             throw setup_error(exit_config,
                               fmt::format("{}: '{}' is not a valid key in {}{}",

@@ -8,25 +8,18 @@
 #include <set>
 #include <string>
 
-namespace diskhb::daemon {
+namespace diskhb::control {
 
 // What a daemon in maintenance waits for. Commands of other versions compare this text.
 inline constexpr const char* maintenance_text =
     "this node is in maintenance, so diskhb does not protect it; after the work on the storage, "
     "run diskhb maintenance off";
 
-}  // namespace diskhb::daemon
-
-namespace diskhb::drill {
-
 enum class dlm_protocol : std::uint8_t { unknown = 0, tcp = 1, sctp = 2 };
 struct dlm_protocols {
     dlm_protocol configured = dlm_protocol::unknown;  // unknown: dlm.conf cannot be read
     dlm_protocol running = dlm_protocol::unknown;     // unknown: DLM is stopped
 };
-}  // namespace diskhb::drill
-
-namespace diskhb::cli {
 
 inline constexpr const char* dlm_conf_path = "/etc/dlm/dlm.conf";
 
@@ -60,4 +53,4 @@ struct values_in_force {
     std::uint64_t consensus_ms = 0;
 };
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::control

@@ -19,7 +19,7 @@ bool keep_level(spdlog::logger& log, const setup_error& problem) {
 
 bool take_log_level(spdlog::logger& log, const toml::table& root, const std::string& path) try {
     auto section = top_of(root, path).section("process");
-    const bool is_debug = wants_debug_messages(section);
+    const bool is_debug = config::wants_debug_messages(section);
     if (is_debug == log.should_log(spdlog::level::debug)) {
         return false;
     }

@@ -45,7 +45,8 @@ std::string usage_text(const CLI::App& app, const CLI::ParseError& problem) {
     }
     const auto extras = app.remaining(/*recurse=*/true);
     const auto typed = extras.empty() ? "" : extras[0].substr(0, extras[0].find('='));
-    return fmt::format("{}{} (see {} --help)", problem.what(), suggestion(typed, known), name);
+    return fmt::format("{}{} (see {} --help)", problem.what(), config::suggestion(typed, known),
+                       name);
 }
 
 // "nan" is within each range of CLI11.

@@ -217,7 +217,7 @@ std::function<void()> after_maintenance(bool announces, std::function<void()> at
             if (announces && !*announcement) {
                 announcement->emplace();
             }
-            throw not_yet(maintenance_text);
+            throw not_yet(control::maintenance_text);
         }
         announcement->reset();
         start();

@@ -58,7 +58,8 @@ ring_daemon::ring_daemon(daemon_config config, toml::table root, std::string con
       config_path_(std::move(config_path)),
       log_(log),
       started_(std::chrono::steady_clock::now()),
-      inlet_(config_.peers.relays ? std::make_unique<port_inlet>(config_.peers.ring) : nullptr),
+      inlet_(config_.peers.relays ? std::make_unique<traffic::port_inlet>(config_.peers.ring)
+                                  : nullptr),
       signals_(loop_, SIGTERM, SIGINT, SIGHUP),
       ping_threads_(ping_thread_count),
       nodes_(config_.corosync_conf_path) {
@@ -74,7 +75,7 @@ ring_daemon::ring_daemon(daemon_config config, toml::table root, std::string con
             [this](std::uint32_t from, daemon_topic topic, std::span<const std::byte> bytes) {
                 if (topic == daemon_topic::copy) {
                     copies_->on_ring_message(from, bytes);
-                } else if (topic == daemon_topic::routes && !is_subnet_list(bytes)) {
+                } else if (topic == daemon_topic::routes && !traffic::is_subnet_list(bytes)) {
                     routes_->on_ring_message(from, bytes);
                 } else if (peers_ &&
                            (topic == daemon_topic::peers || topic == daemon_topic::routes)) {
@@ -82,9 +83,10 @@ ring_daemon::ring_daemon(daemon_config config, toml::table root, std::string con
                 }
             },
             log_));
-        traffic_.push_back(std::make_unique<ring_traffic>(*rings_.back(), config_, kernel_, log_));
+        traffic_.push_back(
+            std::make_unique<traffic::ring_traffic>(*rings_.back(), config_, kernel_, log_));
     }
-    paths_ = std::make_unique<path_service>(
+    paths_ = std::make_unique<paths::path_service>(
         rings_, sensor_, episodes_, log_, [this](const peer_probe& probe) {
             if (peers_) {
                 asio::post(loop_, [this, probe] { peers_->on_firewall_test(probe); });
@@ -140,10 +142,10 @@ std::vector<ring_access> ring_daemon::ring_accesses() {
 void ring_daemon::make_relay() {
     for (const auto& ring : traffic_) {
         if (inlet_ && ring->config().interface == config_.peers.ring) {
-            relay_ = std::make_unique<relay_service>(
+            relay_ = std::make_unique<traffic::relay_service>(
                 loop_, *ring,
-                relay_service::parts{config_, *paths_, sensor_, reconciler_, *inlet_, kernel_,
-                                     log_});
+                traffic::relay_service::parts{config_, *paths_, sensor_, reconciler_, *inlet_,
+                                              kernel_, log_});
         }
     }
 }
@@ -198,7 +200,7 @@ void ring_daemon::run() {
     });
     daemon::repeat(loop_, resolve_interval, [this] {
         if (!config_.unresolved.empty() ||
-            (has_host_names(config_.nodes) && is_between_corosyncs())) {
+            (diskhbd::has_host_names(config_.nodes) && is_between_corosyncs())) {
             reload(reload_cause::names);
         }
         resolve_qnetd();
@@ -220,8 +222,8 @@ void ring_daemon::reload(reload_cause cause) {
         }
         return;
     }
-    const auto host = with_addresses(daemon::real_host(),
-                                     running_addresses(config_.nodes, paths_->corosync().links));
+    const auto host = diskhbd::with_addresses(
+        daemon::real_host(), diskhbd::running_addresses(config_.nodes, paths_->corosync().links));
     asio::post(ping_threads_, [this, cause, was_asked, host, root = root_]() mutable {
         auto fresh = std::make_shared<std::optional<daemon_config>>();
         std::string error;
@@ -229,8 +231,9 @@ void ring_daemon::reload(reload_cause cause) {
             auto now = daemon::parse_toml(daemon::read_text(config_path_), config_path_);
             // The file may list a new node. But its rules can move services, so an edit of them
             // waits for the administrator.
-            root = cause == reload_cause::administrator ? std::move(now)
-                                                        : with_paths_of(root, std::move(now));
+            root = cause == reload_cause::administrator
+                       ? std::move(now)
+                       : sensor::with_paths_of(root, std::move(now));
             *fresh = config_in(root, config_path_, host);
         } catch (const setup_error& problem) {
             error = problem.what();
@@ -252,7 +255,7 @@ void ring_daemon::reload(reload_cause cause) {
 
 daemon_config ring_daemon::in_force(const daemon_config& config, const toml::table& root) const {
     try {
-        return with_settings(config, root, settings_);
+        return sensor::with_settings(config, root, settings_);
     } catch (const setup_error& problem) {
         log_.error("cannot follow Corosync's settings: {}; correct that, and reload Corosync",
                    problem.what());
@@ -267,8 +270,8 @@ void ring_daemon::follow_settings() {
         return;
     }
     const auto next = in_force(config_, root_);
-    if (const auto text = timers_and_votes(next.paths.rules);
-        text != timers_and_votes(config_.paths.rules)) {
+    if (const auto text = sensor::timers_and_votes(next.paths.rules);
+        text != sensor::timers_and_votes(config_.paths.rules)) {
         log_.info("following Corosync: {}", text);
     }
     const auto crypto_of = [](const net::knet_traits& knet) {
@@ -406,7 +409,7 @@ void ring_daemon::follow_corosync() {
                             ? has_failed && is_new
                             : is_new || (has_failed && ++looks_since_followed_ % patience == 0);
     // The address of a stopped cluster's node may go to another host long before Corosync starts.
-    const bool has_moved = is_new && has_same_links(config_.nodes, nodes_.nodes_in_file());
+    const bool has_moved = is_new && diskhbd::has_same_links(config_.nodes, nodes_.nodes_in_file());
     if (is_due &&
         (is_in_force(nodes_.nodes_in_file(), running) || (has_moved && is_between_corosyncs()))) {
         followed_ = nodes_.nodes_in_file();
@@ -432,8 +435,9 @@ void ring_daemon::follow_corosync() {
 }
 
 void ring_daemon::follow_addresses(const corosync::link_report& running) {
-    const auto addresses = running_addresses(config_.nodes, running);
-    if (std::exchange(followed_addresses_, addresses) != addresses && !uses(config_, addresses)) {
+    const auto addresses = diskhbd::running_addresses(config_.nodes, running);
+    if (std::exchange(followed_addresses_, addresses) != addresses &&
+        !diskhbd::uses(config_, addresses)) {
         log_.info("following Corosync: a host name in its nodelist has another address");
         reload(reload_cause::nodes);
     }
@@ -604,8 +608,8 @@ void ring_daemon::stop() {
 
 // If that cannot be set, knet finds a loss by its pings.
 void ring_daemon::keep_last_resort() {
-    reconciler_.want(reconciler::owner::last_resort,
-                     last_resort(config_, rings_.front()->interface_index()));
+    reconciler_.want(traffic::reconciler::owner::last_resort,
+                     diskhbd::last_resort(config_, rings_.front()->interface_index()));
 }
 
 }  // namespace diskhb::ringd

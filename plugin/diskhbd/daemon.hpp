@@ -87,7 +87,8 @@ class ring_daemon {
     const std::string config_path_;
     spdlog::logger& log_;
     const std::chrono::steady_clock::time_point started_;
-    const std::unique_ptr<port_inlet> inlet_;  // null without the relay; made before any thread
+    const std::unique_ptr<traffic::port_inlet>
+        inlet_;  // null without the relay; made before any thread
     boost::asio::io_context loop_;
     boost::asio::signal_set signals_;
     // Also used by reload(), which may wait for name resolution.
@@ -96,28 +97,28 @@ class ring_daemon {
     std::string nodes_text_;    // the last text that was logged about the node list
     std::string reload_error_;  // error from the last reload; empty if it succeeded
     std::vector<corosync::conf_node> followed_ = config_.nodes;  // what the last reload has tried
-    address_book followed_addresses_;                            // likewise
+    diskhbd::address_book followed_addresses_;                   // likewise
     unsigned looks_since_followed_ = 0;
     unsigned looks_without_cluster_ = 0;
     bool is_reloading_ = false;
     bool is_resolving_ = false;
     std::optional<reload_cause> waiting_reload_;
     net::netlink kernel_;
-    reconciler reconciler_{config_, kernel_};
-    const daemon::network_record former_ = daemon::read_network_record(config_.control_socket);
-    sensor sensor_{config_, kernel_, former_};
-    episode_service episodes_{loop_};
+    traffic::reconciler reconciler_{config_, kernel_};
+    const host::network_record former_ = host::read_network_record(config_.control_socket);
+    sensor::sensor sensor_{config_, kernel_, former_};
+    paths::episode_service episodes_{loop_};
     std::uint64_t checked_changes_ = 0;
     bool has_stalled_ = false;
     bool is_stall_logged_ = false;
     std::unique_ptr<daemon::control_server> control_;
     std::vector<std::unique_ptr<running_ring>> rings_;
-    std::vector<std::unique_ptr<ring_traffic>> traffic_;  // one for each ring
+    std::vector<std::unique_ptr<traffic::ring_traffic>> traffic_;  // one for each ring
     std::unique_ptr<copy_service> copies_;
     std::unique_ptr<route_service> routes_;
-    std::unique_ptr<path_service> paths_;
+    std::unique_ptr<paths::path_service> paths_;
     std::unique_ptr<peer_service> peers_;  // null unless a ring has peers = true
-    std::unique_ptr<relay_service> relay_;
+    std::unique_ptr<traffic::relay_service> relay_;
     std::string status_text_;
 };
 

@@ -3,16 +3,16 @@
 
 #include <netinet/in.h>
 
-namespace diskhb::ringd {
+namespace diskhb::diskhbd {
 
-kernel_wish last_resort(const daemon_config& config, int ring_index) {
+firewall::kernel_wish last_resort(const ringd::daemon_config& config, int ring_index) {
     std::set<std::pair<net::ip_address, std::uint16_t>> tapped;
-    for (const peer_path& path : config.peers.paths) {
+    for (const ringd::peer_path& path : config.peers.paths) {
         if (path.link && (config.paths.tapped >> *path.link & 1U) != 0) {
             tapped.emplace(path.source, config.paths.links.at(*path.link).port);
         }
     }
-    kernel_wish wish;
+    firewall::kernel_wish wish;
     for (const auto& [source, port] : tapped) {
         wish.routes.push_back(
             {{{source.family}}, {}, ring_index, {}, 0, 1, net::last_resort_table_id});
@@ -27,4 +27,4 @@ kernel_wish last_resort(const daemon_config& config, int ring_index) {
     return wish;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::diskhbd

@@ -6,9 +6,9 @@
 #include "plugin/config/ring_config.hpp"
 #include "plugin/firewall/wish.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::diskhbd {
 
 // `ring_index`: the interface of any ring.
-kernel_wish last_resort(const daemon_config& config, int ring_index);
+firewall::kernel_wish last_resort(const ringd::daemon_config& config, int ring_index);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::diskhbd

@@ -31,7 +31,7 @@ void warn(const std::string& text) { print_safely(text.empty() ? "" : "warning: 
 std::string key_warning(const daemon_config& config) {
     const auto& key = config.rings.front().engine.key;
     const auto keys = device::read_keys(key);
-    return keys && !keys->front()->is_listed() ? cli::raw_key_text(key.file) : "";
+    return keys && !keys->front()->is_listed() ? volume::raw_key_text(key.file) : "";
 }
 
 // diskhbd reads only a part of corosync.conf. Not for its start: the ring must not wait for
@@ -68,7 +68,7 @@ int check(const daemon_config& config, const std::string& path) {
             sources.emplace(each.source, each.address);
         }
     }
-    const auto rules = sources.empty() ? firewall{} : read_firewall();
+    const auto rules = sources.empty() ? daemon::firewall{} : diskhb::firewall::read_firewall();
     for (const auto& each : peer_obstacles(sources, route_interface_of(config.peers.ring), rules)) {
         warn(each.text);
     }

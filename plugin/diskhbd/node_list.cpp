@@ -222,7 +222,7 @@ const node_list_watch::report& node_list_watch::look(const std::vector<conf_node
         seen_ = state;
         report_.error.clear();
         try {
-            nodes_ = daemon::read_node_file(path_).nodes;
+            nodes_ = config::read_node_file(path_).nodes;
         } catch (const setup_error& problem) {
             report_.error = problem.what();
         }

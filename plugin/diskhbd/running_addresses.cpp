@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace diskhb::ringd {
+namespace diskhb::diskhbd {
 
 namespace {
 
@@ -54,7 +54,7 @@ address_book running_addresses(const std::vector<corosync::conf_node>& nodes,
     return book;
 }
 
-bool uses(const daemon_config& config, const address_book& addresses) {
+bool uses(const ringd::daemon_config& config, const address_book& addresses) {
     const auto fits = [&](std::uint32_t node_id, unsigned link, const net::ip_address& address) {
         const auto found = addresses.find(ring_addr_of(config.nodes, node_id, link));
         return found == addresses.end() || found->second == address;
@@ -64,7 +64,7 @@ bool uses(const daemon_config& config, const address_book& addresses) {
     };
     // Two nodes may have swapped their addresses.
     return std::ranges::all_of(addresses, is_known) &&
-           std::ranges::all_of(config.peers.paths, [&](const peer_path& path) {
+           std::ranges::all_of(config.peers.paths, [&](const ringd::peer_path& path) {
                return !path.link || (fits(path.node_id, *path.link, path.address) &&
                                      fits(config.node_id, *path.link, path.source));
            });
@@ -79,4 +79,4 @@ daemon::host_questions with_addresses(daemon::host_questions host, address_book 
     return host;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::diskhbd

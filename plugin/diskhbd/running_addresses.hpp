@@ -7,7 +7,7 @@
 #include "plugin/config/ring_config.hpp"
 #include "plugin/corosync/link_states.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::diskhbd {
 
 using address_book = std::map<std::string, net::ip_address>;  // by host name
 
@@ -22,9 +22,9 @@ address_book running_addresses(const std::vector<corosync::conf_node>& nodes,
                                const corosync::link_report& running);
 
 // Whether the configuration was made with these addresses.
-bool uses(const daemon_config& config, const address_book& addresses);
+bool uses(const ringd::daemon_config& config, const address_book& addresses);
 
 // Asks the name service only for names that the book lacks.
 daemon::host_questions with_addresses(daemon::host_questions host, address_book addresses);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::diskhbd

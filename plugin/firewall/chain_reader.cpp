@@ -12,7 +12,7 @@
 #include <cstring>
 #include <set>
 
-namespace diskhb::ringd {
+namespace diskhb::firewall {
 namespace {
 
 using attribute_list = std::vector<const nlattr*>;
@@ -213,4 +213,4 @@ bool chain_reader::may_drop(const hooked_chain& chain, const std::vector<std::st
     return is_found;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::firewall

@@ -8,7 +8,7 @@
 
 #include "plugin/firewall/netfilter_socket.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::firewall {
 
 struct hooked_chain {
     std::string table;
@@ -35,4 +35,4 @@ class chain_reader {
     netfilter_socket kernel_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::firewall

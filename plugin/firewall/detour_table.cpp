@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace diskhb::ringd {
+namespace diskhb::firewall {
 
 namespace {
 
@@ -125,4 +125,4 @@ kernel_wish ways_of(const std::vector<diversion>& diverted) {
     return ways;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::firewall

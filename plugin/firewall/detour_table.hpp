@@ -9,7 +9,7 @@
 #include "plugin/firewall/table_keeper.hpp"
 #include "plugin/firewall/wish.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::firewall {
 
 // Such as "ip6 saddr ::1". `field` is what stands between the two.
 std::string address_match(const char* field, const net::ip_address& address);
@@ -22,4 +22,4 @@ nft_table detour_table(const kernel_wish& all, const std::set<std::string>& guar
 // The rules and routes that lead the packets which the table has marked into their rings.
 kernel_wish ways_of(const std::vector<diversion>& diverted);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::firewall

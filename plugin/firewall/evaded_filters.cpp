@@ -9,7 +9,7 @@
 
 #include "plugin/firewall/chain_reader.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::firewall {
 namespace {
 
 struct port_stack {
@@ -87,4 +87,4 @@ std::string evaded_filter(net::netlink& kernel, const net::host_ports& host, int
     return evaded_table(stack);
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::firewall

@@ -4,7 +4,7 @@
 
 #include "plugin/net/ports.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::firewall {
 
 enum class packet_entry {
     // A relayed packet enters above the driver and the NICs of a bond, VLAN or bridge, leaves
@@ -18,4 +18,4 @@ enum class packet_entry {
 std::string evaded_filter(net::netlink& kernel, const net::host_ports& host, int port_index,
                           packet_entry entry);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::firewall

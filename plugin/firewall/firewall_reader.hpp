@@ -4,9 +4,9 @@
 
 #include "plugin/firewall/firewall.hpp"
 
-namespace diskhb::daemon {
+namespace diskhb::firewall {
 
 // Runs nft(8) and iptables-save(8), for at most 4 s.
-firewall read_firewall();
+daemon::firewall read_firewall();
 
-}  // namespace diskhb::daemon
+}  // namespace diskhb::firewall

@@ -10,7 +10,7 @@
 
 #include "plugin/net/netlink_reply.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::firewall {
 
 int netfilter_socket::send_all(std::span<const request> all) {
     if (!socket_) {
@@ -62,4 +62,4 @@ int netfilter_socket::fd() const noexcept {
     return socket_ ? mnl_socket_get_fd(socket_.get()) : -1;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::firewall

@@ -12,7 +12,7 @@
 struct mnl_socket;
 struct nlmsghdr;
 
-namespace diskhb::ringd {
+namespace diskhb::firewall {
 
 class netfilter_socket {
   public:
@@ -42,4 +42,4 @@ class netfilter_socket {
     std::shared_ptr<mnl_socket> socket_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::firewall

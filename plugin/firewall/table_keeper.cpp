@@ -22,7 +22,7 @@
 #include "plugin/host/programs.hpp"
 #include "plugin/net/interface_name.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::firewall {
 
 namespace {
 
@@ -247,4 +247,4 @@ table_keeper::state table_keeper::latest() const { return worker_->latest(); }
 
 unsigned table_keeper::attempts() const noexcept { return worker_->attempts(); }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::firewall

@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-namespace diskhb::ringd {
+namespace diskhb::firewall {
 
 struct nft_table {
     std::string chains{};  // in the words of nft(8); empty: no table
@@ -44,4 +44,4 @@ class table_keeper {
     std::shared_ptr<worker> worker_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::firewall

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace diskhb::ringd {
+namespace diskhb::firewall {
 
 namespace {
 
@@ -44,4 +44,4 @@ std::vector<kernel_step> steps_between(const kernel_wish& present, const kernel_
     return steps;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::firewall

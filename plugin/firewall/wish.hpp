@@ -11,7 +11,7 @@
 
 #include "plugin/net/netlink.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::firewall {
 
 // Packets of this host that would leave by a port, and take a ring instead. The firewall still sees
 // them leave by the port, and a reverse-path filter still expects their replies there.
@@ -66,4 +66,4 @@ struct kernel_step {
 // `present`: another program may have deleted it.
 std::vector<kernel_step> steps_between(const kernel_wish& present, const kernel_wish& wanted);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::firewall

@@ -14,7 +14,7 @@
 #include "plugin/text/path_text.hpp"
 #include "plugin/text/text.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::health {
 namespace {
 
 bool is_in_use(const control::route_status& route) {
@@ -79,7 +79,7 @@ std::string problem_of(const control::ring_status& ring) {
 // knet takes seconds to notice that a ring stands back, and keeps a faulty network.
 corosync::link_report without_closed_links(corosync::link_report links,
                                            const control::ring_daemon_status& status) {
-    for (const auto& path : node_paths(status)) {
+    for (const auto& path : text::node_paths(status)) {
         const auto node =
             std::ranges::find(links.others, path.node, &corosync::node_links::node_id);
         for (unsigned link = 0; node != links.others.end() && link < node->links.size(); ++link) {
@@ -146,8 +146,8 @@ std::vector<control::lost_link> lost_links_of(const control::ring_daemon_status&
     std::vector<control::lost_link> lost;
     for (const auto& node : links.others) {
         // knet loses the links of closed rings one after the other.
-        if (std::ranges::any_of(node_paths(status), [&](const auto& path) {
-                return path.node == node.node_id && is_closed(path);
+        if (std::ranges::any_of(text::node_paths(status), [&](const auto& path) {
+                return path.node == node.node_id && text::is_closed(path);
             })) {
             continue;
         }
@@ -253,7 +253,7 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
     const auto& status = *daemon.status;
     note.ring_use = ring_use_of(status);
     std::vector<control::node_path_status> chosen;
-    for (const auto& path : node_paths(status)) {
+    for (const auto& path : text::node_paths(status)) {
         if (path.ring_stands_back) {
             chosen.push_back(path);
         } else if (is_faulty_but_up(path, links)) {
@@ -261,10 +261,10 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
             note.faulty.push_back(path.node);
         }
     }
-    note.choice = choices_text(chosen);
+    note.choice = text::choices_text(chosen);
     note.ring_stands_back =
-        std::ranges::any_of(node_paths(status), &control::node_path_status::ring_stands_back);
-    note.is_ring_closed = std::ranges::any_of(node_paths(status), is_closed);
+        std::ranges::any_of(text::node_paths(status), &control::node_path_status::ring_stands_back);
+    note.is_ring_closed = std::ranges::any_of(text::node_paths(status), text::is_closed);
     const auto nodes = status.node_list.value_or(control::node_list_status());
     note.problems = {nodes.text, nodes.reload_error};
     for (const auto& ring : status.rings) {
@@ -318,7 +318,7 @@ void add_own_sight(cluster_picture& picture, const ring_answer& daemon,
         return links.others.empty() || links.others.front().links.at(link).enabled;
     });
     picture.in_maintenance = links.in_maintenance;
-    if (daemon.why == absence::maintenance && !links.is_in_maintenance(own)) {
+    if (daemon.why == control::absence::maintenance && !links.is_in_maintenance(own)) {
         picture.in_maintenance.push_back(own);
     }
     picture.names.try_emplace(own, status.name);
@@ -404,4 +404,4 @@ std::string missing_members(const cluster_picture& picture) {
     return absent.empty() ? "" : absent.front().text(picture.names) + "; start it first";
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::health

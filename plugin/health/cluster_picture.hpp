@@ -16,7 +16,7 @@
 #include "plugin/history/event_text.hpp"
 #include "plugin/history/present.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::health {
 
 // A volume that has not responded for this long counts as lost.
 inline constexpr double stall_ms_max = 2000;
@@ -28,8 +28,8 @@ struct cluster_picture {
     // From this node, and from those whose diskhb-watch has replied.
     std::map<std::uint32_t, drill::view> views;
     std::map<std::uint32_t, control::node_note> notes;
-    std::map<std::uint32_t, drill::dlm_protocols> dlm;
-    std::optional<vote_count> votes;
+    std::map<std::uint32_t, control::dlm_protocols> dlm;
+    std::optional<control::vote_count> votes;
     control::ring_daemon_status daemon;  // of this node; without rings if it has not answered
     std::optional<control::quorum_daemon_status> quorum;  // of this node
     std::optional<finding> silence;  // why Corosync has not answered, or diskhbd was not asked
@@ -54,7 +54,7 @@ struct cluster_picture {
 
 fault_list faults_of(const cluster_picture& picture);
 
-using ring_answer = status_answer<control::ring_daemon_status>;
+using ring_answer = control::status_answer<control::ring_daemon_status>;
 
 // What this node's Corosync and diskhbd say. What they do not say is part of the result.
 struct local_answers {
@@ -96,4 +96,4 @@ bool does_ring_work(const cluster_picture& picture, unsigned link);
 // The nodes that are not members, in a sentence with the remedy; empty if there are none.
 std::string missing_members(const cluster_picture& picture);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::health

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/health/faults.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::health {
 
 std::string fault::text(const watch::node_names& names) const {
     const auto name = watch::name_of_node(node, names);
@@ -82,4 +82,4 @@ bool fault_list::lacks_spare(std::uint32_t node, std::uint32_t other) const {
            (has(unheard, node, other) || has(no_link, node, other));
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::health

@@ -7,7 +7,7 @@
 #include "plugin/health/group_message.hpp"
 #include "plugin/history/event_text.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::health {
 
 // Causes come before their effects.
 enum class fault_kind {
@@ -53,4 +53,4 @@ class fault_list {
     std::set<fault> excluded_;  // a view has ruled them out
 };
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::health

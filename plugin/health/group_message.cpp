@@ -11,6 +11,10 @@
 #include "base/bytes.hpp"
 
 // The fields in their order on the wire. Nodes of other versions depend on it.
+namespace diskhb::control {
+BOOST_DESCRIBE_STRUCT(dlm_protocols, (), (configured, running))
+}  // namespace diskhb::control
+
 namespace diskhb::corosync {
 BOOST_DESCRIBE_STRUCT(group_member, (), (node_id, pid))
 }
@@ -39,7 +43,6 @@ BOOST_DESCRIBE_STRUCT(drill_report, (),
 BOOST_DESCRIBE_STRUCT(drill_passed, (), (drill))
 BOOST_DESCRIBE_STRUCT(tcp_book, (), (node_id, address, was_connected, is_lost, longest_pause_ms))
 BOOST_DESCRIBE_STRUCT(drill_tcp_report, (), (drill, connections))
-BOOST_DESCRIBE_STRUCT(dlm_protocols, (), (configured, running))
 BOOST_DESCRIBE_STRUCT(dlm_view, (), (protocols))
 BOOST_DESCRIBE_STRUCT(note_message, (), (json))
 BOOST_DESCRIBE_STRUCT(check_request, (), (token))
@@ -56,7 +59,7 @@ constexpr auto highest(bool) { return true; }
 constexpr auto highest(watch::corosync_state) { return watch::corosync_state::gone; }
 constexpr auto highest(watch::carrier) { return watch::carrier::ring; }
 constexpr auto highest(drill_part) { return drill_part::after; }
-constexpr auto highest(dlm_protocol) { return dlm_protocol::sctp; }
+constexpr auto highest(control::dlm_protocol) { return control::dlm_protocol::sctp; }
 template <class Field>
 concept is_choice = std::is_enum_v<Field> || std::same_as<Field, bool>;
 

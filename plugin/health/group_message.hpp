@@ -153,7 +153,7 @@ struct drill_tcp_report {
 // Sent before each `view`. A message of its own, because version 0.6.0 would reject a longer
 // `view`.
 struct dlm_view {
-    dlm_protocols protocols;
+    control::dlm_protocols protocols;
 };
 
 // Sent before each `view`, and in reply to check_request: a control::node_note as JSON.

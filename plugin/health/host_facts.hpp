@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-namespace diskhb::cli {
+namespace diskhb::health {
 
 struct sbd_device_facts {
     std::string path;
@@ -23,4 +23,4 @@ struct relay_interface {
     std::string why_not_covered{};
 };
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::health

@@ -10,7 +10,7 @@ namespace diskhb::health {
 namespace {
 
 ring_condition condition_of(const control::ring_status& ring) {
-    if (ring.io_pending_ms >= cli::stall_ms_max) {
+    if (ring.io_pending_ms >= stall_ms_max) {
         return ring_condition::stalled;
     }
     if (ring.state == "running") {
@@ -209,7 +209,7 @@ running_state running_in(const std::optional<control::ring_daemon_status>& statu
 }
 
 node_state state_of(const cli::host_config& config, const corosync::corosync_conf& conf,
-                    const cli::cluster_picture& cluster, running_state running) {
+                    const cluster_picture& cluster, running_state running) {
     node_state has;
     has.written = layout_in(config);
     has.written.has_device = conf.has_our_device();

@@ -43,7 +43,7 @@ struct node_state {
     bool is_device_unfit = false;            // it cannot become the wanted one in place
 };
 node_state state_of(const cli::host_config& config, const corosync::corosync_conf& conf,
-                    const cli::cluster_picture& cluster, running_state running);
+                    const cluster_picture& cluster, running_state running);
 
 // `unwritten`: a file lacks it. `unloaded`: the program that runs does.
 enum class gap_kind {

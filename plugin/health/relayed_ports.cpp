@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-namespace diskhb::cli {
+namespace diskhb::health {
 
 std::string relay_text(const control::relayed_port_status& port) {
     return fmt::format("{} {} for {}", port.neighbour_name,
@@ -36,4 +36,4 @@ void note_relay(const control::ring_daemon_status& status, control::node_note& n
     }
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::health

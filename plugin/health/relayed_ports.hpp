@@ -8,7 +8,7 @@
 #include "control/ring_status.hpp"
 #include "plugin/control/setup_output.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::health {
 
 // Who relays for whom, in the same words on both nodes.
 std::string relay_text(const control::relayed_port_status& port);
@@ -16,4 +16,4 @@ std::string relay_text(const control::relayed_port_status& port);
 std::string relay_use(const control::ring_daemon_status& status);
 void note_relay(const control::ring_daemon_status& status, control::node_note& note);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::health

@@ -18,8 +18,8 @@ namespace {
 using peer_view = watch::node_view;
 
 // The defaults if diskhbd does not report it.
-control::node_path_status path_to(const cluster_picture& picture, const peer_view& peer) {
-    const auto paths = node_paths(picture.daemon);
+control::node_path_status path_to(const health::cluster_picture& picture, const peer_view& peer) {
+    const auto paths = text::node_paths(picture.daemon);
     const auto found = std::ranges::find(paths, peer.node_id, &control::node_path_status::node);
     return found == paths.end() ? control::node_path_status() : *found;
 }
@@ -28,11 +28,11 @@ bool is_listed(const std::vector<std::uint32_t>& nodes, const peer_view& peer) {
     return std::ranges::count(nodes, peer.node_id) != 0;
 }
 
-bool is_heard(const cluster_picture& picture, const peer_view& peer) {
+bool is_heard(const health::cluster_picture& picture, const peer_view& peer) {
     return is_listed(picture.own_view().heard, peer);
 }
 
-bool is_late(const cluster_picture& picture, const peer_view& peer) {
+bool is_late(const health::cluster_picture& picture, const peer_view& peer) {
     return is_listed(picture.notes.at(picture.local_node_id).late, peer);
 }
 
@@ -47,7 +47,7 @@ bool has_outlived_deadline(const control::ring_status& ring,
 }
 
 template <class Predicate>
-std::vector<std::string> names_where(const cluster_picture& picture, Predicate predicate) {
+std::vector<std::string> names_where(const health::cluster_picture& picture, Predicate predicate) {
     std::vector<std::string> names;
     for (const auto& peer : picture.own_view().others) {
         if (predicate(peer)) {
@@ -57,7 +57,7 @@ std::vector<std::string> names_where(const cluster_picture& picture, Predicate p
     return names;
 }
 
-std::string problems_of(const cluster_picture& picture) {
+std::string problems_of(const health::cluster_picture& picture) {
     std::vector<std::string> problems;
     for (const auto& ring : picture.own_view().rings) {
         if (!ring.works) {
@@ -67,11 +67,11 @@ std::string problems_of(const cluster_picture& picture) {
     return fmt::format("{}", fmt::join(problems, "; "));
 }
 
-std::string reason_of(const node_report& report, const cluster_picture& picture,
-                      const fault_list& faults) {
+std::string reason_of(const node_report& report, const health::cluster_picture& picture,
+                      const health::fault_list& faults) {
     const auto silent = names_where(picture, [&](const auto& peer) {
         return faults.lacks_spare(picture.local_node_id, peer.node_id) &&
-               !is_closed(path_to(picture, peer));
+               !text::is_closed(path_to(picture, peer));
     });
     const auto late =
         names_where(picture, [&](const auto& peer) { return is_late(picture, peer); });
@@ -92,7 +92,7 @@ std::string reason_of(const node_report& report, const cluster_picture& picture,
                                      fmt::join(cut, ", "));
         case verdict::maintenance:
             return std::string(report.network ? "" : "no other node is reachable; ") +
-                   daemon::maintenance_text;
+                   control::maintenance_text;
         case verdict::ok:
         case verdict::unknown:
             break;
@@ -122,18 +122,18 @@ std::string reason_of(const node_report& report, const cluster_picture& picture,
     return problems_of(picture);
 }
 
-std::string with_choices(const std::string& reason, const cluster_picture& picture) {
+std::string with_choices(const std::string& reason, const health::cluster_picture& picture) {
     std::vector<control::node_path_status> paths;
     for (const auto& peer : picture.own_view().others) {
         paths.push_back(path_to(picture, peer));
     }
-    const auto choices = choices_text(paths);
+    const auto choices = text::choices_text(paths);
     return reason + (reason.empty() || choices.empty() ? "" : "; ") + choices;
 }
 
 // Quorum tells the side that the ring has given up from the side that goes on. The number of nodes
 // that are heard does not: those without a ring are not heard, although they live.
-void apply_standing_back(const cluster_picture& picture, const verdict_options& options,
+void apply_standing_back(const health::cluster_picture& picture, const verdict_options& options,
                          node_report& report) {
     if (report.storage && does_ring_stand_back(picture) && !options.may_be_quorate) {
         const bool reaches_any = std::ranges::any_of(
@@ -145,8 +145,8 @@ void apply_standing_back(const cluster_picture& picture, const verdict_options& 
 }
 
 // A node in maintenance is never `isolated`: red health would stop the resources of the last node.
-void apply_maintenance(const cluster_picture& picture, const verdict_options& options,
-                       const fault_list& faults, node_report& report) {
+void apply_maintenance(const health::cluster_picture& picture, const verdict_options& options,
+                       const health::fault_list& faults, node_report& report) {
     const auto is_explained = [&](const peer_view& peer) {
         return !faults.lacks_spare(picture.local_node_id, peer.node_id) ||
                is_listed(picture.in_maintenance, peer);
@@ -161,30 +161,31 @@ void apply_maintenance(const cluster_picture& picture, const verdict_options& op
 }
 
 // A node that stops, dies or starts loses or gains its paths one after the other.
-bool is_coming_or_going(const cluster_picture& picture, const peer_view& peer) {
+bool is_coming_or_going(const health::cluster_picture& picture, const peer_view& peer) {
     std::vector<unsigned> links;
     for (const auto& ring : picture.own_view().rings) {
         links.push_back(ring.link);
     }
-    const auto proven = watch::loss_of(path_to(picture, peer), links);
-    const bool is_whole = is_heard(picture, peer) && peer.on_ring &&
-                          (!is_late(picture, peer) ||
-                           any_ring_shows(picture.daemon, peer.node_id, has_outlived_deadline));
+    const auto proven = history::loss_of(path_to(picture, peer), links);
+    const bool is_whole =
+        is_heard(picture, peer) && peer.on_ring &&
+        (!is_late(picture, peer) ||
+         health::any_ring_shows(picture.daemon, peer.node_id, has_outlived_deadline));
     return peer.on_network ? !proven.ring && !is_listed(picture.in_maintenance, peer) && !is_whole
                            : !proven.network;
 }
 
 // diskhbd tells a boot, which is no fault, from its own restart beside a running Corosync.
-bool is_booting(const cluster_picture& picture, const control::ring_status& ring) {
+bool is_booting(const health::cluster_picture& picture, const control::ring_status& ring) {
     const auto& peers = picture.own_view().others;
     return ring.state == "watching_slot" && ring.error.empty() && ring.interface_up &&
            !peers.empty() && std::ranges::none_of(peers, [&](const peer_view& peer) {
-               return watch::loss_of(path_to(picture, peer), {ring.link}).ring;
+               return history::loss_of(path_to(picture, peer), {ring.link}).ring;
            });
 }
 
 // The time of one write and one read on the slowest ring that works.
-std::uint64_t slowest_ring_us(const cluster_picture& picture) {
+std::uint64_t slowest_ring_us(const health::cluster_picture& picture) {
     std::uint64_t slowest = 0;
     for (std::size_t index = 0; index < picture.daemon.rings.size(); ++index) {
         if (const auto& ring = picture.daemon.rings[index]; picture.own_view().rings[index].works) {
@@ -203,7 +204,7 @@ const char* name_of(verdict value) noexcept {
     return names[static_cast<std::size_t>(value)];
 }
 
-bool does_ring_stand_back(const cluster_picture& picture) {
+bool does_ring_stand_back(const health::cluster_picture& picture) {
     return std::ranges::any_of(picture.own_view().others, [&](const peer_view& peer) {
         return path_to(picture, peer).ring_stands_back;
     });
@@ -217,7 +218,7 @@ const char* node_report::health() const noexcept {
     return is_degraded() ? "yellow" : "green";
 }
 
-cluster_picture without_drill(cluster_picture picture, std::uint32_t drilled_id) {
+health::cluster_picture without_drill(health::cluster_picture picture, std::uint32_t drilled_id) {
     for (auto& peer : picture.own_view().others) {
         const bool is_cut =
             drilled_id == 0 || drilled_id == picture.local_node_id || drilled_id == peer.node_id;
@@ -226,28 +227,28 @@ cluster_picture without_drill(cluster_picture picture, std::uint32_t drilled_id)
     return picture;
 }
 
-std::size_t count_absent(const cluster_picture& picture) {
+std::size_t count_absent(const health::cluster_picture& picture) {
     const auto has_fresh_beat = [](const auto&, const control::ring_peer_status& entry) {
         return entry.heard_ago_ms.value_or(1000) < 1000;
     };
     return static_cast<std::size_t>(
         std::ranges::count_if(picture.own_view().others, [&](const peer_view& peer) {
             return !peer.on_network &&
-                   !any_ring_shows(picture.daemon, peer.node_id, has_fresh_beat);
+                   !health::any_ring_shows(picture.daemon, peer.node_id, has_fresh_beat);
         }));
 }
 
 namespace {
 
-node_report judge_all_of(const cluster_picture& picture, const verdict_options& options) {
-    using enum fault_kind;
-    const auto faults = faults_of(picture);
+node_report judge_all_of(const health::cluster_picture& picture, const verdict_options& options) {
+    using enum health::fault_kind;
+    const auto faults = health::faults_of(picture);
     node_report report;
     report.storage = !faults.has(blind, picture.local_node_id);
     unsigned connected = 0;
     unsigned cut = 0;  // nodes that are alive but unreachable over the network
     for (const auto& peer : picture.own_view().others) {
-        const auto has = [&](fault_kind kind) {
+        const auto has = [&](health::fault_kind kind) {
             return faults.has(kind, picture.local_node_id, peer.node_id);
         };
         report.peers_heard += has(unheard) ? 0 : 1;
@@ -279,8 +280,8 @@ node_report judge_all_of(const cluster_picture& picture, const verdict_options& 
 
 }  // namespace
 
-node_report judge(const cluster_picture& picture, const verdict_options& options) {
-    cluster_picture settled = picture;
+node_report judge(const health::cluster_picture& picture, const verdict_options& options) {
+    health::cluster_picture settled = picture;
     auto& rings = settled.own_view().rings;
     for (std::size_t index = 0; index < picture.daemon.rings.size(); ++index) {
         rings[index].works = rings[index].works || is_booting(picture, picture.daemon.rings[index]);
@@ -302,7 +303,8 @@ node_report judge(const cluster_picture& picture, const verdict_options& options
     return report;
 }
 
-control::verdict_output output_of(const node_report& report, const cluster_picture& picture) {
+control::verdict_output output_of(const node_report& report,
+                                  const health::cluster_picture& picture) {
     control::verdict_output output;
     output.verdict = name_of(report.how);
     output.network = report.network;
@@ -337,7 +339,7 @@ std::string to_attributes(const node_report& report) {
         report.health(), digit(report.is_degraded()), report.reason);
 }
 
-std::string to_text(const node_report& report, const cluster_picture& picture) {
+std::string to_text(const node_report& report, const health::cluster_picture& picture) {
     auto text =
         in_colour(report.how == verdict::ok ? colour::good : colour::bad, name_of(report.how)) +
         (report.reason.empty() ? "" : ": " + report.reason) + "\n";

@@ -24,14 +24,14 @@ enum class verdict {
 const char* name_of(verdict value) noexcept;
 
 // Whether the caller must find out if this node is quorate.
-bool does_ring_stand_back(const cluster_picture& picture);
+bool does_ring_stand_back(const health::cluster_picture& picture);
 
 // The picture as it would be without a drill that has cut the network of `drilled_id` (0: of every
 // node). All that the drill does not explain remains.
-cluster_picture without_drill(cluster_picture picture, std::uint32_t drilled_id);
+health::cluster_picture without_drill(health::cluster_picture picture, std::uint32_t drilled_id);
 
 // The other nodes that are off the network, and have had no beat in the last second.
-std::size_t count_absent(const cluster_picture& picture);
+std::size_t count_absent(const health::cluster_picture& picture);
 
 struct verdict_options {
     bool in_maintenance = false;
@@ -59,12 +59,13 @@ struct node_report {
     const char* health() const noexcept;  // "green", "yellow" or "red", for Pacemaker
 };
 // Takes only what this node sees by itself.
-node_report judge(const cluster_picture& picture, const verdict_options& options = {});
+node_report judge(const health::cluster_picture& picture, const verdict_options& options = {});
 
-control::verdict_output output_of(const node_report& report, const cluster_picture& picture);
+control::verdict_output output_of(const node_report& report,
+                                  const health::cluster_picture& picture);
 // NAME=VALUE lines for the resource agent: verdict=ok, storage=1 ... degraded=0, reason=...
 std::string to_attributes(const node_report& report);
-std::string to_text(const node_report& report, const cluster_picture& picture);
+std::string to_text(const node_report& report, const health::cluster_picture& picture);
 
 // Rounds up to 1, 2 or 5 times a power of ten, so that the value rarely changes. 0 stays 0.
 std::uint64_t rounded_up(double value) noexcept;

@@ -7,7 +7,7 @@
 
 #include "base/printable.hpp"
 
-namespace diskhb::watch {
+namespace diskhb::history {
 namespace {
 
 using control::episode;
@@ -332,4 +332,4 @@ void episode_book::make_room() {
     }
 }
 
-}  // namespace diskhb::watch
+}  // namespace diskhb::history

@@ -12,7 +12,7 @@
 
 #include "plugin/control/episode.hpp"
 
-namespace diskhb::watch {
+namespace diskhb::history {
 
 inline constexpr std::size_t episodes_max = 600;
 
@@ -103,4 +103,4 @@ class episode_book {
     bool may_have_news_ = false;
 };
 
-}  // namespace diskhb::watch
+}  // namespace diskhb::history

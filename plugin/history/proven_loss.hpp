@@ -7,7 +7,7 @@
 
 #include "control/ring_status.hpp"
 
-namespace diskhb::watch {
+namespace diskhb::history {
 
 // Unless diskhbd can tell better, each path that is down counts.
 struct proven_loss {
@@ -27,4 +27,4 @@ inline proven_loss loss_of(const control::node_path_status& path,
             })};
 }
 
-}  // namespace diskhb::watch
+}  // namespace diskhb::history

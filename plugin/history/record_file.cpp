@@ -12,7 +12,7 @@
 #include "plugin/daemon/json_message.hpp"
 #include "plugin/host/file.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::history {
 namespace {
 
 constexpr unsigned record_version = 1;
@@ -47,12 +47,12 @@ control::json read_checked_line(std::string_view line) {
                : control::json();
 }
 
-watch::kept_episode read_kept_episode(const control::json& line) {
-    watch::kept_episode kept;
+kept_episode read_kept_episode(const control::json& line) {
+    kept_episode kept;
     control::read_json(line, kept.episode);
     control::read_member(line, "reported", kept.reported);
     control::read_member(line, "this_boot", kept.is_of_this_boot);
-    kept.episode = watch::sound_episode(std::move(kept.episode));
+    kept.episode = sound_episode(std::move(kept.episode));
     return kept;
 }
 
@@ -86,7 +86,7 @@ control::json compact_json(const control::episode& episode) {
     return object;
 }
 
-std::string record_text(const watch::kept_record& record) {
+std::string record_text(const kept_record& record) {
     auto text = checked_line(control::as_json(
         record_head{record_version, record.boot.id, record.boot.began_ms, record.seen_ms,
                     record.dropped_until_ms, record.episodes.size()}));
@@ -114,11 +114,11 @@ saved_record parse_record(std::string_view text, const std::string& path) {
         return saved;
     }
     auto& record = saved.record;
-    record = {{head.boot, watch::sound_time(head.boot_began_ms)},
-              watch::sound_time(head.seen_ms),
-              watch::sound_time(head.dropped_until_ms)};
+    record = {{head.boot, sound_time(head.boot_began_ms)},
+              sound_time(head.seen_ms),
+              sound_time(head.dropped_until_ms)};
     bool has_bad_line = false;
-    for (auto rest = text; !rest.empty() && record.episodes.size() < 2 * watch::episodes_max;) {
+    for (auto rest = text; !rest.empty() && record.episodes.size() < 2 * episodes_max;) {
         const auto line = read_checked_line(rest.substr(0, rest.find('\n')));
         rest.remove_prefix(std::min(rest.find('\n'), rest.size() - 1) + 1);
         if (!line.is_object()) {
@@ -143,7 +143,7 @@ saved_record parse_record(std::string_view text, const std::string& path) {
 
 saved_record load_record(const std::string& folder) {
     const auto path = folder + "/" + record_file_name;
-    const auto file = read_state_file(folder, record_file_name, record_bytes_max);
+    const auto file = host::read_state_file(folder, record_file_name, record_bytes_max);
     if (file.error != 0) {
         return file.error == ENOENT
                    ? saved_record()
@@ -163,12 +163,12 @@ std::string save_record(const std::string& folder, const std::string& text,
                         const std::string& keep_as) {
     const auto path = folder + "/" + record_file_name;
     try {
-        make_folder(folder);
+        cli::make_folder(folder);
         remove_unfinished_records(folder);
         // The old file gives way only to a whole one, since it may hold the only copy of episodes.
         const auto fresh =
             keep_as.empty() ? path : fmt::format("{}/.{}.new", folder, record_file_name);
-        replace_entry(fresh, text, 0640);
+        cli::replace_entry(fresh, text, 0640);
         if (!keep_as.empty() &&
             ((rename(path.c_str(), (path + keep_as).c_str()) != 0 && errno != ENOENT) ||
              rename(fresh.c_str(), path.c_str()) != 0)) {
@@ -193,8 +193,6 @@ std::int64_t boot_began_ms() {
     return std::max(first_ms, read());
 }
 
-watch::boot_facts this_boot() {
-    return {first_line("/proc/sys/kernel/random/boot_id"), boot_began_ms()};
-}
+boot_facts this_boot() { return {first_line("/proc/sys/kernel/random/boot_id"), boot_began_ms()}; }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::history

@@ -10,13 +10,13 @@
 #include "plugin/history/episode_book.hpp"
 #include "plugin/host/state_file.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::history {
 
 inline constexpr const char* record_file_name = "history";
 inline constexpr std::size_t record_bytes_max = 2 << 20;
 
 struct saved_record {
-    watch::kept_record record;
+    kept_record record;
     std::string problem;  // a sentence
     // If set, the file holds more than was read, and gets this suffix before it is replaced.
     std::string keep_as;
@@ -25,7 +25,7 @@ struct saved_record {
 // Without the members that have their default values.
 control::json compact_json(const control::episode& episode);
 
-std::string record_text(const watch::kept_record& record);
+std::string record_text(const kept_record& record);
 // `path`: for the message.
 saved_record parse_record(std::string_view text, const std::string& path);
 
@@ -37,6 +37,6 @@ std::string save_record(const std::string& folder, const std::string& text,
 
 std::int64_t unix_time_ms();
 std::int64_t boot_began_ms();
-watch::boot_facts this_boot();
+boot_facts this_boot();
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::history

@@ -45,7 +45,7 @@ Answer ask_in_time(std::function<result<Answer>()> query) {
     return *report;
 }
 
-result<vote_count> read_votes(const corosync::link_report& links) {
+result<control::vote_count> read_votes(const corosync::link_report& links) {
     boost::asio::io_context never_run;
     corosync::cmap map(never_run, {});
     corosync::votequorum service(never_run, {});
@@ -54,7 +54,7 @@ result<vote_count> read_votes(const corosync::link_report& links) {
     if (error || (has_votes && (error = service.connect()))) {
         return error;
     }
-    vote_count count;
+    control::vote_count count;
     count.has_device = map.text("quorum.device.model").has_value();
     std::vector<std::uint32_t> ids{links.local_node_id};
     std::ranges::transform(links.others, std::back_inserter(ids), &corosync::node_links::node_id);
@@ -91,13 +91,13 @@ result<corosync::quorum_state> read_quorum_state() {
 }
 
 // Corosync's map has only the keys that the file had at the last reload.
-result<values_in_force> read_values() {
+result<control::values_in_force> read_values() {
     boost::asio::io_context never_run;
     corosync::cmap map(never_run, {});
     if (const auto error = map.connect()) {
         return error;
     }
-    values_in_force values;
+    control::values_in_force values;
     for (const char* const key : corosync::crypto_keys) {
         if (const auto value = map.text(key)) {
             values.crypto[key] = *value;
@@ -126,11 +126,11 @@ corosync::link_report ask_corosync() {
     return ask_in_time<corosync::link_report>([] { return corosync::read_link_states(); });
 }
 
-vote_count ask_votes(const corosync::link_report& links) {
-    return ask_in_time<vote_count>([links] { return read_votes(links); });
+control::vote_count ask_votes(const corosync::link_report& links) {
+    return ask_in_time<control::vote_count>([links] { return read_votes(links); });
 }
 
-values_in_force ask_values() { return ask_in_time<values_in_force>(read_values); }
+control::values_in_force ask_values() { return ask_in_time<control::values_in_force>(read_values); }
 
 bool ask_quorate() {
     using corosync::quorum_state;

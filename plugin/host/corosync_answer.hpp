@@ -18,13 +18,13 @@ namespace diskhb::cli {
 corosync::link_report ask_corosync();
 
 // Queries the nodes of `links`. Otherwise like ask_corosync().
-vote_count ask_votes(const corosync::link_report& links);
+control::vote_count ask_votes(const corosync::link_report& links);
 
 // Whether this node is quorate, as Pacemaker sees it. Otherwise like ask_corosync().
 bool ask_quorate();
 
 // Like ask_corosync().
-values_in_force ask_values();
+control::values_in_force ask_values();
 
 // Why Corosync would reject this corosync.conf (corosync(8), -t); empty if it would not. Throws
 // setup_error if that cannot be found out.

@@ -9,7 +9,7 @@
 #include "base/content_of.hpp"
 #include "plugin/host/file.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::host {
 namespace {
 
 // In the RuntimeDirectory of diskhb-watch.service, which does not outlive the steady clock.
@@ -22,7 +22,8 @@ std::int64_t steady_ms() {
 }  // namespace
 
 std::string mark_drilled_node(std::uint32_t node_id, std::chrono::milliseconds time) {
-    return write_record(drill_mark_path, fmt::format("{} {}", node_id, steady_ms() + time.count()));
+    return cli::write_record(drill_mark_path,
+                             fmt::format("{} {}", node_id, steady_ms() + time.count()));
 }
 
 std::optional<std::uint32_t> drilled_node() {
@@ -36,4 +37,4 @@ std::optional<std::uint32_t> drilled_node() {
     return steady_ms() < until_ms ? std::optional(node_id) : std::nullopt;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::host

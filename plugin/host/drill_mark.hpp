@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-namespace diskhb::cli {
+namespace diskhb::host {
 
 // Marks for `time` that a drill explains the loss of this node's network; 0: of every node's.
 // Returns the problem, if any.
@@ -15,4 +15,4 @@ std::string mark_drilled_node(std::uint32_t node_id, std::chrono::milliseconds t
 // The node of that mark, unless it has expired.
 std::optional<std::uint32_t> drilled_node();
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::host

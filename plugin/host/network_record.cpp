@@ -11,7 +11,7 @@
 #include "base/content_of.hpp"
 #include "plugin/host/file.hpp"
 
-namespace diskhb::daemon {
+namespace diskhb::host {
 
 namespace {
 
@@ -59,4 +59,4 @@ std::string write_network_record(const std::string& socket, const network_record
                     !record.closed.empty(), fmt::join(record.closed, " "), strangers));
 }
 
-}  // namespace diskhb::daemon
+}  // namespace diskhb::host

@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-namespace diskhb::daemon {
+namespace diskhb::host {
 
 struct network_record {
     // A record that was not written again within its lifetime says nothing.
@@ -33,4 +33,4 @@ network_record read_network_record(const std::string& socket);
 // Returns the problem, if any.
 std::string write_network_record(const std::string& socket, const network_record& record);
 
-}  // namespace diskhb::daemon
+}  // namespace diskhb::host

@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <future>
 
-namespace diskhb::cli {
+namespace diskhb::host {
 namespace {
 
 // A forced command or another shell does not print this.
@@ -164,4 +164,4 @@ void run_command_on(std::vector<remote_node>& nodes, const std::vector<std::stri
     }
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::host

@@ -5,7 +5,7 @@
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/host/programs.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::host {
 
 inline constexpr std::chrono::seconds ssh_timeout{5};
 
@@ -38,4 +38,4 @@ void run_on(std::vector<remote_node>& nodes, std::vector<std::string> arguments,
 void run_command_on(std::vector<remote_node>& nodes, const std::vector<std::string>& command,
                     std::chrono::seconds timeout);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::host

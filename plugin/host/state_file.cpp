@@ -9,7 +9,7 @@
 
 #include "base/owned_fd.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::host {
 
 state_file read_state_file(const std::string& folder, const std::string& name,
                            std::size_t bytes_max) {
@@ -51,4 +51,4 @@ state_file read_state_file(const std::string& folder, const std::string& name,
     return found;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::host

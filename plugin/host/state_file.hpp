@@ -11,7 +11,7 @@
 #include <system_error>
 #include <thread>
 
-namespace diskhb::cli {
+namespace diskhb::host {
 
 inline constexpr const char* state_folder = "/var/lib/diskhb";
 
@@ -42,4 +42,4 @@ auto in_background(const char* thread_name, Work work) {
     return result;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::host

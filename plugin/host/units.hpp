@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <string>
 
-namespace diskhb::daemon {
+namespace diskhb::host {
 
 inline constexpr std::array cluster_units = {"diskhb-quorumd", "diskhbd", "diskhb-copyd",
                                              "diskhb-watch"};
@@ -25,4 +25,4 @@ inline bool is_wanted_by(const std::string& unit, const std::string& other) {
             std::filesystem::read_symlink(folder + unit + ".service", ignored) != "/dev/null");
 }
 
-}  // namespace diskhb::daemon
+}  // namespace diskhb::host

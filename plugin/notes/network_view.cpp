@@ -6,7 +6,7 @@
 
 #include "base/bytes.hpp"
 
-namespace diskhb::rules {
+namespace diskhb::notes {
 namespace {
 
 constexpr std::uint8_t report_magic = 0x6e;  // "n"
@@ -274,4 +274,4 @@ std::optional<network_report> parse_network_report(std::span<const std::byte> by
     return count == 0 ? std::nullopt : std::optional(std::move(report));
 }
 
-}  // namespace diskhb::rules
+}  // namespace diskhb::notes

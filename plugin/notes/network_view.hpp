@@ -12,7 +12,7 @@
 #include "plugin/net/client_sign.hpp"
 #include "plugin/net/ip_address.hpp"
 
-namespace diskhb::rules {
+namespace diskhb::notes {
 
 // What the witnesses of a network show. A later value is better for clients.
 enum class network_state : std::uint8_t {
@@ -115,4 +115,4 @@ std::optional<std::size_t> find_counterpart(std::span<const network_key> known,
 std::size_t encode(network_report report, std::span<std::byte> room);
 std::optional<network_report> parse_network_report(std::span<const std::byte> bytes);
 
-}  // namespace diskhb::rules
+}  // namespace diskhb::notes

@@ -6,7 +6,7 @@
 
 #include "base/bytes.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::notes {
 
 namespace {
 
@@ -109,7 +109,7 @@ std::optional<path_view> parse_path_view(std::span<const std::byte> bytes) {
                      .takes_over = (own_flags & takes_over_flag) != 0,
                      .is_newcomer = (own_flags & newcomer_flag) != 0,
                      .has_lost_other_network = (own_flags & other_network_flag) != 0,
-                     .report = rules::parse_network_report(rest)};
+                     .report = parse_network_report(rest)};
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::notes

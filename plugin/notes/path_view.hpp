@@ -11,7 +11,7 @@
 #include "diskhb/node_note.hpp"
 #include "plugin/notes/network_view.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::notes {
 
 // Why the ring carries nothing of Corosync between two nodes. On-disk format: do not change the
 // values. `time_limit` stands for each close.
@@ -50,10 +50,10 @@ struct path_view {
     std::vector<path_entry> entries;
     bool acknowledges = false;  // the writer sends receipts for knet's packets
     port_state port = port_state::unknown;
-    bool takes_over = false;              // the writer would win a tie on the disk
-    bool is_newcomer = false;             // since its boot, no network has reached another node
-    bool has_lost_other_network = false;  // that of its clients, which Corosync does not use
-    std::optional<rules::network_report> report{};  // missing if it is not known, or has no room
+    bool takes_over = false;                 // the writer would win a tie on the disk
+    bool is_newcomer = false;                // since its boot, no network has reached another node
+    bool has_lost_other_network = false;     // that of its clients, which Corosync does not use
+    std::optional<network_report> report{};  // missing if it is not known, or has no room
 
     const path_entry* find(std::uint32_t node_id) const noexcept;
     bool operator==(const path_view&) const = default;
@@ -64,4 +64,4 @@ node_note encode(const path_view& view);
 // nullopt if the bytes are not a view.
 std::optional<path_view> parse_path_view(std::span<const std::byte> bytes);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::notes

@@ -6,7 +6,7 @@
 #include "base/bytes.hpp"
 #include "base/crc32c.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::notes {
 
 namespace {
 
@@ -53,4 +53,4 @@ std::span<const std::byte> receipt_book::write() noexcept {
     return std::span(bytes_).first(mark_at(count));
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::notes

@@ -8,7 +8,7 @@
 #include <optional>
 #include <span>
 
-namespace diskhb::ringd {
+namespace diskhb::notes {
 
 // Names a packet of knet by its size and its first marked_bytes, which needs no key.
 using packet_mark = std::uint32_t;
@@ -51,4 +51,4 @@ class receipt_book {
     std::array<std::byte, receipt::header_bytes + sizeof(receipt::marks)> bytes_{};
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::notes

@@ -6,11 +6,11 @@
 #include "plugin/paths/policy/path_policy.hpp"
 #include "plugin/sensor/host_sensor.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
-inline host_input host_input_of(const std::vector<peer_sight>& peers,
-                                const path_decision& decision) {
-    host_input found{.is_in_doubt = decision.blamed.is_apart};
+inline sensor::host_input host_input_of(const std::vector<peer_sight>& peers,
+                                        const path_decision& decision) {
+    sensor::host_input found{.is_in_doubt = decision.blamed.is_apart};
     for (const peer_sight& peer : peers) {
         // knet takes seconds to give a link up, and the evidence should be ready by then.
         const bool is_failing = peer.unanswered_for >= gate::loss_after ||
@@ -25,7 +25,7 @@ inline host_input host_input_of(const std::vector<peer_sight>& peers,
             // The frames begin a step before the ring shuts, since a proof takes several.
             const auto choice = decision.peers.find(peer.node_id);
             if (decision.needs_evidence && choice != decision.peers.end() && peer.is_running() &&
-                choice->second.gate != rules::ring_gate::closed &&
+                choice->second.gate != notes::ring_gate::closed &&
                 (choice->second.is_apart || !reaches(choice->second.reasons.reach) ||
                  peer.unanswered_for >= gate::loss_after - path_policy::step_interval)) {
                 found.missed.emplace(peer.node_id, *peer.view->report);
@@ -35,4 +35,4 @@ inline host_input host_input_of(const std::vector<peer_sight>& peers,
     return found;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -7,13 +7,13 @@
 #include "plugin/paths/policy/copy_policy.hpp"
 #include "plugin/sensor/probe_rounds.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 class flow_review {
   public:
     struct moment {
-        flow_tally tally{};  // since the last step
-        bool is_up = false;  // for knet
+        sensor::flow_tally tally{};  // since the last step
+        bool is_up = false;          // for knet
         bool has_tap = false;
         bool has_ring = false;  // that can take duplicates for the node
     };
@@ -23,12 +23,13 @@ class flow_review {
         bool lacks_receipts = false;  // for so long that the status says so
     };
 
-    static bool is_tapped(const path_config& config, const peer_path& path) noexcept {
+    static bool is_tapped(const config::path_config& config,
+                          const ringd::peer_path& path) noexcept {
         return path.link && (config.tapped >> *path.link & 1U) != 0;
     }
 
     // Call every network_judge::probe_interval. Adds its verdict to `found`.
-    terms step(const path_config::link& link, moment now, network_finding& found) {
+    terms step(const config::path_config::link& link, moment now, sensor::network_finding& found) {
         const auto wait = copy_policy::wait_for(found.verdict.usual_round_trip);
         const auto round_trip = found.verdict.round_trip;
         if (found.is_drilled) {
@@ -37,7 +38,7 @@ class flow_review {
         judge_.step(now.tally, {now.is_up && !found.is_drilled && now.has_tap && now.has_ring,
                                 round_trip > wait ? round_trip : round_trip.zero()});
         found.flow = judge_.verdict();
-        const auto silence = found.flow.unanswered * network_judge::probe_interval;
+        const auto silence = found.flow.unanswered * sensor::network_judge::probe_interval;
         // knet would have found a dead link by now, so only the receipts are missing.
         const bool are_receipts_blocked = silence >= knet_backoff_most + link.ping_timeout;
         return {now.has_ring && !are_receipts_blocked, wait,
@@ -50,7 +51,7 @@ class flow_review {
     // For 10 s after a loss, knet multiplies its ping timeout.
     static constexpr std::chrono::seconds knet_backoff_most{10};
 
-    flow_judge judge_;
+    sensor::flow_judge judge_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

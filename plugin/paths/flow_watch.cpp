@@ -4,16 +4,16 @@
 #include <fmt/core.h>
 #include <net/if.h>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
-flow_watch::flow_watch(const std::vector<std::unique_ptr<running_ring>>& rings) {
+flow_watch::flow_watch(const std::vector<std::unique_ptr<ringd::running_ring>>& rings) {
     for (const auto& ring : rings) {
         rings_.push_back(ring.get());
     }
 }
 
-void flow_watch::step(const path_config& config, std::uint16_t receipt_port,
-                      const facts_function& facts_of, network_findings& findings) {
+void flow_watch::step(const config::path_config& config, std::uint16_t receipt_port,
+                      const facts_function& facts_of, sensor::network_findings& findings) {
     obstacles_.clear();
     if (!seen_.error.empty()) {
         obstacles_.push_back("lost packets of Corosync are not duplicated to the ring, because " +
@@ -22,12 +22,12 @@ void flow_watch::step(const path_config& config, std::uint16_t receipt_port,
     std::erase_if(flows_, [&](const auto& each) { return !findings.contains(each.first); });
     std::vector<flow_order> orders;
     for (auto& [address, found] : findings) {
-        const peer_path& path = found.path;
+        const ringd::peer_path& path = found.path;
         if (!path.link || !flow_review::is_tapped(config, path)) {
             flows_.erase(address);
             continue;
         }
-        const path_config::link& link = config.links[*path.link];
+        const config::path_config::link& link = config.links[*path.link];
         const flow_facts facts = facts_of(path, *path.link);
         const flow_report& report = seen_.flows[address];
         judged& flow = flows_[address];
@@ -66,4 +66,4 @@ void flow_watch::name_interface(judged& flow, std::uint32_t index) {
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -6,7 +6,7 @@
 #include "plugin/paths/policy/forecast.hpp"
 #include "plugin/sensor/client_evidence.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
 constexpr std::size_t networks_most = 8;
@@ -40,7 +40,7 @@ const char* why(foreseen_fault fault, foreseen_outcome outcome) {
                : "the nodes do not all have the same networks";
 }
 
-std::optional<view_map> views_in(const path_rules& settings, const path_outcome& now) {
+std::optional<view_map> views_in(const config::path_rules& settings, const path_outcome& now) {
     if (!now.decision.view) {
         return std::nullopt;
     }
@@ -58,11 +58,13 @@ std::optional<view_map> views_in(const path_rules& settings, const path_outcome&
 }
 
 // The networks that fail together, by name: each by itself, and those that share a NIC.
-std::map<std::string, std::vector<const network_facts*>> parts_of(const own_states& own) {
-    std::map<std::string, std::vector<const network_facts*>> parts;
-    std::map<int, std::vector<const network_facts*>> by_lower;
-    for (const network_facts& each : own.networks) {
-        const bool counts = each.cluster_link || has_clients(each, own.use) || each.has_storage;
+std::map<std::string, std::vector<const sensor::network_facts*>> parts_of(
+    const sensor::own_states& own) {
+    std::map<std::string, std::vector<const sensor::network_facts*>> parts;
+    std::map<int, std::vector<const sensor::network_facts*>> by_lower;
+    for (const sensor::network_facts& each : own.networks) {
+        const bool counts =
+            each.cluster_link || sensor::has_clients(each, own.use) || each.has_storage;
         if (!counts || each.link.index == 0 || parts.size() == networks_most) {
             continue;
         }
@@ -83,8 +85,9 @@ std::map<std::string, std::vector<const network_facts*>> parts_of(const own_stat
 
 }  // namespace
 
-std::vector<control::forecast_row> forecast_of(const path_rules& settings, const path_outcome& now,
-                                               const own_states& own, bool has_relay) {
+std::vector<control::forecast_row> forecast_of(const config::path_rules& settings,
+                                               const path_outcome& now,
+                                               const sensor::own_states& own, bool has_relay) {
     const auto views = views_in(settings, now);
     std::vector<control::forecast_row> rows;
     if (!views || !own.tables) {
@@ -98,13 +101,13 @@ std::vector<control::forecast_row> forecast_of(const path_rules& settings, const
     for (const auto& [name, networks] : parts_of(own)) {
         foreseen_case what{foreseen_fault::carrier, {}, has_relay};
         bool has_any_clients = false;
-        for (const network_facts* const each : networks) {
+        for (const sensor::network_facts* const each : networks) {
             what.lost.push_back(each->view.key);
             // In a mesh, the other cables of that link remain.
             if (each->cluster_link && each->fixed.empty()) {
                 what.lost.pop_back();
             }
-            has_any_clients |= has_clients(*each, own.use);
+            has_any_clients |= sensor::has_clients(*each, own.use);
             what.has_relay &= !each->has_guests && !each->has_storage;
         }
         what.has_relay &= has_any_clients;
@@ -114,4 +117,4 @@ std::vector<control::forecast_row> forecast_of(const path_rules& settings, const
     return rows;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

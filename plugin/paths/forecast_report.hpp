@@ -5,10 +5,11 @@
 #include "control/ring_status.hpp"
 #include "plugin/paths/path_core.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // Empty unless the network joins this node to other running ones, and all have a view.
-std::vector<control::forecast_row> forecast_of(const path_rules& settings, const path_outcome& now,
-                                               const own_states& own, bool has_relay);
+std::vector<control::forecast_row> forecast_of(const config::path_rules& settings,
+                                               const path_outcome& now,
+                                               const sensor::own_states& own, bool has_relay);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

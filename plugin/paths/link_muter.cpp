@@ -7,7 +7,7 @@
 #include "plugin/firewall/detour_table.hpp"
 #include "plugin/paths/path_core.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
 // Pings are smaller, and bring the link back. Probes of the MTU are larger.
@@ -37,13 +37,13 @@ std::string error_match(const net::ip_address& address, std::uint16_t port) {
 }  // namespace
 
 // Only what arrives is dropped: an error of sendto() would make knet skip the other nodes too.
-void link_muter::step(const path_decision& decision, const path_config& config,
-                      const peer_states& peers, const own_states& own) {
+void link_muter::step(const path_decision& decision, const config::path_config& config,
+                      const sensor::peer_states& peers, const sensor::own_states& own) {
     std::string drops;
     std::set<std::string> interfaces;
     bool has_muted = false;
     for (const auto& [address, found] : peers.addresses) {
-        const peer_path& path = found.path;
+        const ringd::peer_path& path = found.path;
         const auto choice = decision.peers.find(path.node_id);
         if (!own.tables || !path.link || choice == decision.peers.end()) {
             continue;
@@ -57,7 +57,7 @@ void link_muter::step(const path_decision& decision, const path_config& config,
                              (links_up(peers.corosync, path.node_id) & bit_of(*path.link)) == 0;
         if (drops_data) {
             drops += fmt::format("iifname @renewed {} udp dport {} {}drop\n",
-                                 address_match("saddr", address), port,
+                                 firewall::address_match("saddr", address), port,
                                  is_muted ? "" : token_match(config.knet));
             has_muted = true;
         }
@@ -71,7 +71,7 @@ void link_muter::step(const path_decision& decision, const path_config& config,
             }
         }
     }
-    nft_table table;
+    firewall::nft_table table;
     if (!interfaces.empty()) {
         table = {fmt::format("chain input {{ type filter hook input priority -500;\n{}}}\n", drops),
                  {{"renewed", interfaces}}};
@@ -87,4 +87,4 @@ void link_muter::step(const path_decision& decision, const path_config& config,
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

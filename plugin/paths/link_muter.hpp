@@ -9,17 +9,17 @@
 #include "plugin/paths/policy/path_policy.hpp"
 #include "plugin/sensor/snapshot.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 class link_muter {
   public:
-    void step(const path_decision& decision, const path_config& config, const peer_states& peers,
-              const own_states& own);
+    void step(const path_decision& decision, const config::path_config& config,
+              const sensor::peer_states& peers, const sensor::own_states& own);
 
   private:
-    std::optional<table_keeper> table_;  // from its first use on
-    nft_table kept_;
+    std::optional<firewall::table_keeper> table_;  // from its first use on
+    firewall::nft_table kept_;
     unsigned steps_ = 0;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 namespace {
 
@@ -14,7 +14,7 @@ bool shows_corosync(const peer_sight& peer, const loss_sight& sight) noexcept {
 }
 
 bool misses_us(const peer_sight& peer, std::uint32_t own_id) noexcept {
-    const path_entry* const back = peer.view ? peer.view->find(own_id) : nullptr;
+    const notes::path_entry* const back = peer.view ? peer.view->find(own_id) : nullptr;
     return back != nullptr && !back->has_network;
 }
 
@@ -96,4 +96,4 @@ bool loss_proof::follow(path& way, const evidence& seen, time patience, time now
     return way.state == path_state::lost;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

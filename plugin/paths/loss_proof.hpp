@@ -10,21 +10,21 @@
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/paths/policy/path_policy.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // What this node knows of another, beside its peer_sight.
 struct loss_sight {
     bool is_member = false;
-    link_set rings_up = 0;     // for knet
-    link_set rings_heard = 0;  // its beats are read there
-    link_set avoided = 0;
+    notes::link_set rings_up = 0;     // for knet
+    notes::link_set rings_heard = 0;  // its beats are read there
+    notes::link_set avoided = 0;
     bool has_stopped = false;  // its diskhbd has said so
     bool is_kept_out = false;  // the ring stands back from it while it runs
 };
 
 struct loss_rules {
     std::uint32_t node_id = 0;  // of this node
-    link_set rings = 0;
+    notes::link_set rings = 0;
     // Within this time, totem gives up a dead node, and knet connects a new one.
     std::chrono::nanoseconds patience{0};
 };
@@ -67,4 +67,4 @@ class loss_proof {
     std::optional<std::uint64_t> life_;  // the incarnation whose view was last seen
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/paths/loss_report.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
-loss_report::time loss_report::patience_of(const path_config& config) {
+loss_report::time loss_report::patience_of(const config::path_config& config) {
     using namespace std::chrono_literals;
     constexpr int pings_until_up = 4;
     time patience = std::max<time>(10s, config.rules.token + config.rules.consensus + 3s);
@@ -38,4 +38,4 @@ std::optional<control::loss_status> loss_report::judge(const loss_rules& rules,
     return can_tell_ ? std::optional(std::move(lost)) : std::nullopt;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -6,7 +6,7 @@
 #include "plugin/config/path_config.hpp"
 #include "plugin/paths/loss_proof.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 enum class corosync_sight {
     none,  // it does not run, or has not named its members yet
@@ -21,7 +21,7 @@ class loss_report {
     // `is_corosync_older`: it ran when this diskhbd started.
     explicit loss_report(bool is_corosync_older = false) : is_corosync_older_(is_corosync_older) {}
 
-    static time patience_of(const path_config& config);
+    static time patience_of(const config::path_config& config);
 
     // Call at each step, before judge(). `is_volume_read`: by any ring.
     void begin(corosync_sight corosync, bool is_volume_read, bool is_ring_starting);
@@ -37,4 +37,4 @@ class loss_report {
     bool can_tell_ = false;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -11,20 +11,20 @@
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/host/file.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
 constexpr const char* manager_mark = "/var/lib/diskhb/manager";
 
 // diskhbd may not read the file, but it is empty without guests. Unset while pmxcfs is away.
-std::optional<proxmox_state> state_of_proxmox() {
+std::optional<config::proxmox_state> state_of_proxmox() {
     std::error_code error;
     const auto bytes = std::filesystem::file_size("/etc/pve/ha/resources.cfg", error);
     if (!error) {
-        return bytes != 0 ? proxmox_state::with_ha_guests : proxmox_state::idle;
+        return bytes != 0 ? config::proxmox_state::with_ha_guests : config::proxmox_state::idle;
     }
     if (std::filesystem::exists(corosync::proxmox_master_path, error)) {
-        return proxmox_state::idle;
+        return config::proxmox_state::idle;
     }
     return std::nullopt;
 }
@@ -46,10 +46,11 @@ void manager_watch::start() {
         name_this_thread("dhb-manager");
         while (const auto state = shared.lock()) {
             state->proxmox = state_of_proxmox().value_or(state->proxmox);
-            state->has_manager = state->has_manager || state->proxmox != proxmox_state::none ||
+            state->has_manager = state->has_manager ||
+                                 state->proxmox != config::proxmox_state::none ||
                                  is_pacemaker_listening();
             std::error_code unread;
-            state->needs_quorum = std::filesystem::exists(rules::needs_quorum_mark, unread);
+            state->needs_quorum = std::filesystem::exists(needs_quorum_mark, unread);
             if (state->has_manager && !has_mark) {
                 has_mark =
                     cli::write_record(manager_mark, "A cluster manager has run here.").empty();
@@ -59,7 +60,7 @@ void manager_watch::start() {
     }).detach();
 }
 
-void manager_watch::publish(const rules::network_outlook& outlook) {
+void manager_watch::publish(const network_outlook& outlook) {
     const std::lock_guard lock(mutex_);
     outlook_ = outlook;
     outlook_at_ = clock::now();
@@ -76,4 +77,4 @@ std::string manager_watch::answer() const {
         {"ok", true}, {"cut_off", outlook->is_cut_off}, {"nodes_on_ring", outlook->nodes_on_ring}});
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -12,7 +12,7 @@
 #include "plugin/config/path_rules.hpp"
 #include "plugin/paths/policy/network_outlook.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 class manager_watch {
   public:
@@ -20,13 +20,13 @@ class manager_watch {
     void start();
     // Whether Pacemaker or Proxmox VE runs here, or has ever run: at a boot, Corosync comes first.
     bool has_manager() const noexcept { return state_->has_manager; }
-    proxmox_state proxmox() const noexcept { return state_->proxmox; }
+    config::proxmox_state proxmox() const noexcept { return state_->proxmox; }
     // Pacemaker may, unless diskhb-attributes has read its no-quorum-policy.
     bool may_ignore_quorum() const noexcept {
-        return has_manager() && proxmox() == proxmox_state::none && !state_->needs_quorum;
+        return has_manager() && proxmox() == config::proxmox_state::none && !state_->needs_quorum;
     }
     // For each step of the choice.
-    void publish(const rules::network_outlook& outlook);
+    void publish(const network_outlook& outlook);
     // Returns the reply to a request with the verb `services`.
     std::string answer() const;
 
@@ -36,15 +36,15 @@ class manager_watch {
     static constexpr std::chrono::seconds outlook_lasts{2};
 
     struct files {
-        std::atomic<proxmox_state> proxmox = proxmox_state::none;
+        std::atomic<config::proxmox_state> proxmox = config::proxmox_state::none;
         std::atomic<bool> has_manager = false;
         std::atomic<bool> needs_quorum = false;
     };
 
     std::shared_ptr<files> state_ = std::make_shared<files>();
     mutable std::mutex mutex_;  // guards all below
-    std::optional<rules::network_outlook> outlook_;
+    std::optional<network_outlook> outlook_;
     clock::time_point outlook_at_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -9,12 +9,14 @@
 
 #include "plugin/paths/policy/path_policy.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 inline unsigned nodes_on_ring(const path_input& input, const path_decision& decision,
-                              const path_rules& rules, std::span<const std::uint32_t> members) {
+                              const config::path_rules& rules,
+                              std::span<const std::uint32_t> members) {
     const auto is_on_ring = [&](const peer_sight& peer) {
-        const path_entry* const entry = decision.view ? decision.view->find(peer.node_id) : nullptr;
+        const notes::path_entry* const entry =
+            decision.view ? decision.view->find(peer.node_id) : nullptr;
         if (entry == nullptr || !peer.view || !peer.silent_for ||
             *peer.silent_for >= path_policy::falter) {
             return false;
@@ -26,10 +28,10 @@ inline unsigned nodes_on_ring(const path_input& input, const path_decision& deci
                                 peer.unanswered_for < rules.token;
         // Before the partitions have merged, a cleanup would start what the other one runs.
         const bool is_parted =
-            entry->ring == ring_offer::no && std::ranges::count(members, peer.node_id) == 0;
+            entry->ring == notes::ring_offer::no && std::ranges::count(members, peer.node_id) == 0;
         return is_failing || !entry->is_reached || is_parted;
     };
     return static_cast<unsigned>(std::ranges::count_if(input.peers, is_on_ring));
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

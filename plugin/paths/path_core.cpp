@@ -10,11 +10,11 @@
 #include "plugin/paths/policy/ring_choice.hpp"
 #include "plugin/sensor/client_evidence.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 namespace {
 
-static_assert(path_policy::step_interval == network_judge::probe_interval);
+static_assert(path_policy::step_interval == sensor::network_judge::probe_interval);
 // Corosync is asked every so many steps. It logs each connection that it refuses.
 constexpr unsigned steps_per_query = 4;
 constexpr unsigned steps_per_calm_query = 12;
@@ -24,7 +24,7 @@ constexpr unsigned steps_until_blind = 50;
 constexpr unsigned steps_until_uncarried = 15;
 constexpr std::chrono::milliseconds reading_lasts{700};
 
-bool has_only(link_set links, const link_monitor::answer& answer) noexcept {
+bool has_only(notes::link_set links, const ringd::link_monitor::answer& answer) noexcept {
     unsigned enabled = 0;
     for (const corosync::node_links& node : answer.links.others) {
         for (unsigned link = 0; link < node.links.size(); ++link) {
@@ -35,9 +35,9 @@ bool has_only(link_set links, const link_monitor::answer& answer) noexcept {
 }
 
 // Adds the addresses of this node from which it misses a living one.
-host_input doubts_of(const path_input& input, const network_findings& findings,
-                     const path_decision& decision) {
-    host_input found = host_input_of(input.peers, decision);
+sensor::host_input doubts_of(const path_input& input, const sensor::network_findings& findings,
+                             const path_decision& decision) {
+    sensor::host_input found = host_input_of(input.peers, decision);
     for (const auto& [address, each] : findings) {
         const auto peer = std::ranges::find(input.peers, each.path.node_id, &peer_sight::node_id);
         if (peer == input.peers.end() || !peer->is_beating()) {
@@ -45,7 +45,8 @@ host_input doubts_of(const path_input& input, const network_findings& findings,
         }
         const bool is_down =
             input.has_corosync && each.path.link && (peer->up & bit_of(*each.path.link)) == 0;
-        if (each.verdict.is_proven ? each.verdict.missed >= port_signs::doubt_after : is_down) {
+        if (each.verdict.is_proven ? each.verdict.missed >= sensor::port_signs::doubt_after
+                                   : is_down) {
             found.doubted.insert(each.path.source);
         }
     }
@@ -53,13 +54,13 @@ host_input doubts_of(const path_input& input, const network_findings& findings,
 }
 
 // A probe has two ways to get lost, and the flow's figure may be that of a past burst.
-bool loses_a_quarter(const network_finding& found) noexcept {
+bool loses_a_quarter(const sensor::network_finding& found) noexcept {
     constexpr double quarter = 0.25;
     return found.verdict.is_lossy(
         found.flow.loss_share > quarter ? quarter : 1 - (1 - quarter) * (1 - quarter));
 }
 
-void add_networks(const network_findings& findings, peer_sight& sight) {
+void add_networks(const sensor::network_findings& findings, peer_sight& sight) {
     constexpr unsigned fluent_after = 5;
     constexpr unsigned clean_after = 12;
     std::optional<unsigned> missed;
@@ -82,38 +83,38 @@ void add_networks(const network_findings& findings, peer_sight& sight) {
         if (loses_a_quarter(found)) {
             sight.lossy |= bit_of(*found.path.link);
         }
-        if (found.flow.fault != network_fault::none) {
+        if (found.flow.fault != sensor::network_fault::none) {
             sight.faulty |= bit_of(*found.path.link);
             sight.loss_percent =
                 std::max(sight.loss_percent, static_cast<std::uint8_t>(found.flow.loss_percent()));
         }
     }
-    sight.unanswered_for = missed.value_or(0) * network_judge::probe_interval;
+    sight.unanswered_for = missed.value_or(0) * sensor::network_judge::probe_interval;
 }
 
 // The probes of `peers` show that the nodes hear each other, before any ping has been sent.
-void add_probes(const network_findings& findings, const std::vector<network_facts>& networks,
-                rules::own_network& own) {
+void add_probes(const sensor::network_findings& findings,
+                const std::vector<sensor::network_facts>& networks, sensor::own_network& own) {
     constexpr unsigned lossy_silence_most = 30;
     auto contact = own.contacts.begin();
-    for (const network_facts& network : networks) {
-        if (contact == own.contacts.end() || !is_reported(network)) {
+    for (const sensor::network_facts& network : networks) {
+        if (contact == own.contacts.end() || !sensor::is_reported(network)) {
             continue;
         }
         for (const auto& [address, found] : findings) {
-            const network_verdict& verdict = found.verdict;
+            const sensor::network_verdict& verdict = found.verdict;
             if (!verdict.is_proven ||
                 std::ranges::count(network.addresses, found.path.source) == 0) {
                 continue;
             }
             // Frames prove nothing on a network that answers again.
-            if (found.path.link && verdict.missed <= port_signs::doubt_after) {
+            if (found.path.link && verdict.missed <= sensor::port_signs::doubt_after) {
                 contact->heard.erase(found.path.node_id);
             }
             if (loses_a_quarter(found) && verdict.missed < lossy_silence_most) {
                 contact->lossy.insert(found.path.node_id);
-            } else if (!found.path.link && verdict.missed < port_signs::doubt_after &&
-                       verdict.answered >= network_judge::lost_after) {
+            } else if (!found.path.link && verdict.missed < sensor::port_signs::doubt_after &&
+                       verdict.answered >= sensor::network_judge::lost_after) {
                 contact->heard.insert(found.path.node_id);
             }
         }
@@ -123,7 +124,7 @@ void add_probes(const network_findings& findings, const std::vector<network_fact
 
 // A node that only Corosync has is one without a ring. If the choice ignored it, the ring would
 // join others to only a part of its side.
-void add_nodes(const std::vector<corosync::listed_node>& nodes, path_config& config) {
+void add_nodes(const std::vector<corosync::listed_node>& nodes, config::path_config& config) {
     for (const corosync::listed_node& node : nodes) {
         config.rules.votes.try_emplace(node.node_id, node.votes);
         config.names.try_emplace(node.node_id, node.name);
@@ -132,22 +133,24 @@ void add_nodes(const std::vector<corosync::listed_node>& nodes, path_config& con
 
 // knet adapts to a network that drops large packets, but other traffic does not. With delay or
 // light loss, the network still serves that traffic better than a ring.
-bool is_avoided(const network_finding& found, const path_decision& decision) {
+bool is_avoided(const sensor::network_finding& found, const path_decision& decision) {
     const auto choice = decision.peers.find(found.path.node_id);
     // Only the probes can tell an outage from a burst of loss, and only the flow from a drill.
-    const bool flaps = found.flow.fault == network_fault::flapping && found.verdict.flaps;
+    const bool flaps = found.flow.fault == sensor::network_fault::flapping && found.verdict.flaps;
     return choice != decision.peers.end() && choice->second.may_copy &&
-           (flaps || found.flow.fault == network_fault::size || found.verdict.dropped_bytes != 0);
+           (flaps || found.flow.fault == sensor::network_fault::size ||
+            found.verdict.dropped_bytes != 0);
 }
 
 // No decision waits for Corosync's answer while all nodes are members, on sound networks and rings.
-bool is_calm(const path_input& input, const network_findings& findings,
-             const link_monitor::answer& corosync) {
+bool is_calm(const path_input& input, const sensor::network_findings& findings,
+             const ringd::link_monitor::answer& corosync) {
     const auto is_sound = [&](const auto& each) {
-        const network_finding& found = each.second;
+        const sensor::network_finding& found = each.second;
         return !found.path.link ||
                ((links_up(corosync, found.path.node_id) & bit_of(*found.path.link)) != 0 &&
-                !found.verdict.is_silent() && found.verdict.answered >= network_judge::steady);
+                !found.verdict.is_silent() &&
+                found.verdict.answered >= sensor::network_judge::steady);
     };
     const auto is_whole = [](const peer_sight& peer) {
         return peer.answering != 0 && peer.is_ring_sound;
@@ -156,7 +159,7 @@ bool is_calm(const path_input& input, const network_findings& findings,
            std::ranges::all_of(input.peers, is_whole) && std::ranges::all_of(findings, is_sound);
 }
 
-closing_cause cause_in(const daemon::network_record& record) noexcept {
+closing_cause cause_in(const host::network_record& record) noexcept {
     const bool is_known =
         record.closing_reason >= static_cast<unsigned>(closing_reason::unserved) &&
         record.closing_reason <= static_cast<unsigned>(closing_reason::by_other);
@@ -167,10 +170,11 @@ closing_cause cause_in(const daemon::network_record& record) noexcept {
 
 }  // namespace
 
-link_set links_up(const link_monitor::answer& answer, std::uint32_t node_id) noexcept {
+notes::link_set links_up(const ringd::link_monitor::answer& answer,
+                         std::uint32_t node_id) noexcept {
     const auto& others = answer.links.others;
     const auto node = std::ranges::find(others, node_id, &corosync::node_links::node_id);
-    link_set up = 0;
+    notes::link_set up = 0;
     for (unsigned link = 0; node != others.end() && link < node->links.size(); ++link) {
         if (node->links[link].connected) {
             up |= bit_of(link);
@@ -185,14 +189,14 @@ path_core::path_core(const std::vector<ring_reading>& rings) : rings_(rings), us
     }
 }
 
-void path_core::resume(const daemon::network_record& former, time now) {
+void path_core::resume(const host::network_record& former, time now) {
     outcome_.record = former;
     policy_.resume({former.had_network, cause_in(former), former.closed}, {former.is_cut_off}, now);
 }
 
-void path_core::take_config(path_config loaded) { loaded_ = std::move(loaded); }
+void path_core::take_config(config::path_config loaded) { loaded_ = std::move(loaded); }
 
-void path_core::look(link_monitor::answer corosync, bool has_manager, time now) {
+void path_core::look(ringd::link_monitor::answer corosync, bool has_manager, time now) {
     corosync_ = std::move(corosync);
     now_ = now;
     follow_config(has_manager || has_services_);
@@ -209,17 +213,17 @@ void path_core::look(link_monitor::answer corosync, bool has_manager, time now) 
 void path_core::follow_config(bool has_services) {
     config_ = loaded_;
     add_nodes(corosync_.nodes, config_);
-    config_.rules.services = rule_in_force(config_.rules.services, has_services);
+    config_.rules.services = config::rule_in_force(config_.rules.services, has_services);
     if (corosync_.is_refused || has_only(ring_links_, corosync_)) {
         // Or the ring would wait for ever: for Corosync, or for a network that it does not have.
-        config_.rules.services = service_rule::stay;
+        config_.rules.services = config::service_rule::stay;
     }
 }
 
 void path_core::choose_rings() {
     std::vector<sound_ring> offers;
     for (const auto& [node_id, votes] : config_.rules.votes) {
-        const link_set up = links_up(corosync_, node_id);
+        const notes::link_set up = links_up(corosync_, node_id);
         offers.clear();
         for (std::size_t index = 0; index < rings_.size(); ++index) {
             const ring_reading& each = rings_[index];
@@ -265,7 +269,7 @@ std::optional<std::size_t> path_core::copy_ring_to(std::uint32_t node_id) const 
 // A total loss needs a proof. A duplicate before the gate shuts would renew the token, and perhaps
 // on one node only, which then parts later than the other.
 path_core::time path_core::copies_until(std::uint32_t node_id,
-                                        const network_findings& findings) const {
+                                        const sensor::network_findings& findings) const {
     const path_decision& decision = outcome_.decision;
     const auto choice = decision.peers.find(node_id);
     if (!decision.needs_evidence || outcome_.input.is_drill || choice == decision.peers.end() ||
@@ -278,15 +282,15 @@ path_core::time path_core::copies_until(std::uint32_t node_id,
             missed = std::min(missed.value_or(UINT_MAX), std::max(found.verdict.missed, 1U));
         }
     }
-    return missed ? now_ - *missed * network_judge::probe_interval : time::max();
+    return missed ? now_ - *missed * sensor::network_judge::probe_interval : time::max();
 }
 
-bool path_core::is_down_for_knet(const peer_path& path) const noexcept {
+bool path_core::is_down_for_knet(const ringd::peer_path& path) const noexcept {
     return has_corosync(corosync_) && path.link &&
            (links_up(corosync_, path.node_id) & bit_of(*path.link)) == 0;
 }
 
-peer_states path_core::decide(path_reading reading, const stepper& step) {
+sensor::peer_states path_core::decide(path_reading reading, const stepper& step) {
     path_input& input = outcome_.input;
     input = {has_corosync(corosync_), reading.has_tap,  corosync_.votes, {},
              network_of(reading),     reading.is_drill, reading.proxmox};
@@ -308,21 +312,21 @@ peer_states path_core::decide(path_reading reading, const stepper& step) {
     outcome_.is_blind = blind_for_ == steps_until_blind && decision.needs_evidence;
     outcome_.lacks_subnet = uncarried_for_ == steps_until_uncarried;
     has_services_ = std::ranges::count(reading.own.networks, net::client_sign::certain,
-                                       &network_facts::clients) != 0;
+                                       &sensor::network_facts::clients) != 0;
     write_record(reading.own);
     name_partners();
 
     for (auto& [address, found] : reading.findings) {
         found.is_avoided = is_avoided(found, decision);
     }
-    peer_states peers{std::move(reading.findings), corosync_, reading.is_drill};
+    sensor::peer_states peers{std::move(reading.findings), corosync_, reading.is_drill};
     peers.for_host = doubts_of(input, peers.addresses, decision);
     return peers;
 }
 
 // What a sensor has found that hangs, or cannot read the host, is no evidence.
-rules::own_network path_core::network_of(const path_reading& reading) {
-    rules::own_network network = reading.own.summary;
+sensor::own_network path_core::network_of(const path_reading& reading) {
+    sensor::own_network network = reading.own.summary;
     const bool is_blind = !reading.own.tables || reading.own_age >= reading_lasts;
     blind_for_ = is_blind ? std::min(blind_for_ + 1, steps_until_blind) : 0;
     if (is_blind) {
@@ -336,10 +340,11 @@ rules::own_network path_core::network_of(const path_reading& reading) {
     return network;
 }
 
-peer_sight path_core::sight_of(std::uint32_t node_id, const network_findings& findings) const {
+peer_sight path_core::sight_of(std::uint32_t node_id,
+                               const sensor::network_findings& findings) const {
     peer_sight sight;
     sight.node_id = node_id;
-    sight.up = links_up(corosync_, node_id) & static_cast<link_set>(~ring_links_);
+    sight.up = links_up(corosync_, node_id) & static_cast<notes::link_set>(~ring_links_);
     sight.is_ring_sound = diversion_to(node_id).has_value();
     for (const ring_reading& each : rings_) {
         const auto peer = std::ranges::find(each.engine.peers, node_id, &peer_status::node_id);
@@ -347,18 +352,18 @@ peer_sight path_core::sight_of(std::uint32_t node_id, const network_findings& fi
         if (was_heard && peer->timely_ago < sight.silent_for.value_or(time::max())) {
             sight.silent_for = peer->timely_ago;
             sight.incarnation = peer->incarnation;
-            sight.view = parse_path_view(peer->note.bytes());
+            sight.view = notes::parse_path_view(peer->note.bytes());
         }
     }
     add_networks(findings, sight);
     return sight;
 }
 
-void path_core::write_record(const own_states& own) {
+void path_core::write_record(const sensor::own_states& own) {
     const path_decision& decision = outcome_.decision;
     auto closing = policy_.remembered();
     auto strangers = std::move(outcome_.record.strangers);
-    for (const network_facts& each : own.networks) {
+    for (const sensor::network_facts& each : own.networks) {
         if (each.stranger) {
             strangers[each.link.name] = net::to_string(*each.stranger);
         } else {
@@ -380,17 +385,17 @@ void path_core::name_partners() {
     outcome_.shut_out.clear();
     for (const auto& [node_id, choice] : outcome_.decision.peers) {
         // The relay's proof may still undo a close.
-        const bool is_open = choice.gate == rules::ring_gate::suspended ||
+        const bool is_open = choice.gate == notes::ring_gate::suspended ||
                              !outcome_.decision.closes_ring_to(node_id);
         // A database that the relay keeps in service without its replication loses rows.
         if (is_open && uncarried_for_ < steps_until_uncarried &&
             std::ranges::count(corosync_.members, node_id) != 0) {
             outcome_.partners.insert(node_id);
         }
-        if (choice.is_shut && choice.gate != rules::ring_gate::suspended) {
+        if (choice.is_shut && choice.gate != notes::ring_gate::suspended) {
             outcome_.shut_out.insert(node_id);
         }
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

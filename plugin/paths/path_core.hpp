@@ -13,14 +13,16 @@
 #include "plugin/paths/policy/path_policy.hpp"
 #include "plugin/sensor/snapshot.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
-constexpr link_set bit_of(unsigned link) noexcept { return static_cast<link_set>(1U << link); }
+constexpr notes::link_set bit_of(unsigned link) noexcept {
+    return static_cast<notes::link_set>(1U << link);
+}
 
 // The links to this node that knet has connected.
-link_set links_up(const link_monitor::answer& answer, std::uint32_t node_id) noexcept;
+notes::link_set links_up(const ringd::link_monitor::answer& answer, std::uint32_t node_id) noexcept;
 
-inline bool has_corosync(const link_monitor::answer& answer) noexcept {
+inline bool has_corosync(const ringd::link_monitor::answer& answer) noexcept {
     return answer.links.local_node_id != 0;
 }
 
@@ -32,21 +34,21 @@ struct ring_reading {
 
 // What is known after the probes of a step.
 struct path_reading {
-    network_findings findings;
-    const own_states& own;
+    sensor::network_findings findings;
+    const sensor::own_states& own;
     std::chrono::nanoseconds own_age{0};  // since the sensor has published it
     bool has_tap = false;
     bool is_drill = false;
     bool has_uncarried_subnet = false;  // it is lost, and `peers` does not replace it
-    proxmox_state proxmox = proxmox_state::none;
+    config::proxmox_state proxmox = config::proxmox_state::none;
 };
 
 struct path_outcome {
     path_input input;
     path_decision decision;
     node_note note;
-    daemon::network_record record;
-    rules::network_outlook outlook;
+    host::network_record record;
+    network_outlook outlook;
     std::set<std::uint32_t> partners;  // the other members that the relay may use
     // The nodes to which the ring has closed for good, so that it passes no traffic of theirs.
     std::set<std::uint32_t> shut_out;
@@ -60,7 +62,7 @@ class path_core {
   public:
     using time = std::chrono::nanoseconds;
     // Takes the step of the policy, so that it can be recorded.
-    using stepper = std::function<const path_decision&(path_policy&, const path_rules&,
+    using stepper = std::function<const path_decision&(path_policy&, const config::path_rules&,
                                                        const path_input&, time)>;
 
     // The caller renews `rings` before each look(). They must outlive the core, and keep their
@@ -68,25 +70,25 @@ class path_core {
     explicit path_core(const std::vector<ring_reading>& rings);
 
     // Call before the first step.
-    void resume(const daemon::network_record& former, time now);
-    void take_config(path_config loaded);
+    void resume(const host::network_record& former, time now);
+    void take_config(config::path_config loaded);
 
-    void look(link_monitor::answer corosync, bool has_manager, time now);
+    void look(ringd::link_monitor::answer corosync, bool has_manager, time now);
 
     // With all nodes of Corosync, and the rule that is in force.
-    const path_config& config() const noexcept { return config_; }
-    const link_monitor::answer& corosync() const noexcept { return corosync_; }
-    link_set ring_links() const noexcept { return ring_links_; }
-    bool is_down_for_knet(const peer_path& path) const noexcept;
+    const config::path_config& config() const noexcept { return config_; }
+    const ringd::link_monitor::answer& corosync() const noexcept { return corosync_; }
+    notes::link_set ring_links() const noexcept { return ring_links_; }
+    bool is_down_for_knet(const ringd::peer_path& path) const noexcept;
     // The index of the ring that takes knet's packets to a node, whichever ring knet has chosen.
     std::optional<std::size_t> diversion_to(std::uint32_t node_id) const;
     // The same for duplicates.
     std::optional<std::size_t> copy_ring_to(std::uint32_t node_id) const;
     // See copy_policy::copy_until().
-    time copies_until(std::uint32_t node_id, const network_findings& findings) const;
+    time copies_until(std::uint32_t node_id, const sensor::network_findings& findings) const;
 
     // Returns the half of the snapshot that is about the other nodes.
-    peer_states decide(path_reading reading, const stepper& step);
+    sensor::peer_states decide(path_reading reading, const stepper& step);
     const path_outcome& outcome() const noexcept { return outcome_; }
 
   private:
@@ -99,18 +101,18 @@ class path_core {
     void follow_config(bool has_services);
     void choose_rings();
     std::optional<std::size_t> ring_to(std::uint32_t node_id) const;
-    peer_sight sight_of(std::uint32_t node_id, const network_findings& findings) const;
-    rules::own_network network_of(const path_reading& reading);
-    void write_record(const own_states& own);
+    peer_sight sight_of(std::uint32_t node_id, const sensor::network_findings& findings) const;
+    sensor::own_network network_of(const path_reading& reading);
+    void write_record(const sensor::own_states& own);
     void name_partners();
 
     const std::vector<ring_reading>& rings_;
     std::vector<ring_use> uses_;  // in the same order
-    link_set ring_links_ = 0;
+    notes::link_set ring_links_ = 0;
     std::map<std::uint32_t, std::optional<unsigned>> chosen_;  // the link of a ring, by node id
-    path_config loaded_;
-    path_config config_;
-    link_monitor::answer corosync_;
+    config::path_config loaded_;
+    config::path_config config_;
+    ringd::link_monitor::answer corosync_;
     path_policy policy_;
     path_outcome outcome_;
     time now_{0};
@@ -121,4 +123,4 @@ class path_core {
     unsigned blind_for_ = 0;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

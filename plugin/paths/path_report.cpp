@@ -7,7 +7,7 @@
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/paths/episode/episode_journal.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // Messages with an id; tests/admin/references copies these lines to doc/admin/messages.md.
 // - ring_stands_back (warning): the ring carries nothing of Corosync to a node that has no network;
@@ -49,11 +49,11 @@ double seconds_of(std::chrono::nanoseconds time) {
 
 std::string stand_back_text(std::uint32_t node_id, const peer_choice& choice) {
     // A node of version 0.6.0 may close its ring without a cause in its view.
-    if (choice.stands_back == stand_back::time_limit) {
+    if (choice.stands_back == notes::stand_back::time_limit) {
         return fmt::format(
             "node {} is cut off, and keeps out so that its services can run elsewhere", node_id);
     }
-    if (choice.stands_back == stand_back::unsteady) {
+    if (choice.stands_back == notes::stand_back::unsteady) {
         return choice.is_theirs
                    ? fmt::format("node {} saw it stall for longer than the token", node_id)
                    : fmt::format("it stalled for {:.1f} s, and must be steady for {:.0f} s",
@@ -66,9 +66,9 @@ std::string stand_back_text(std::uint32_t node_id, const peer_choice& choice) {
 }
 
 // Adds the counts; returns the worst network to the node that is faulty, if any.
-const network_finding* add_flows(const network_findings& findings,
-                                 control::node_path_status& status) {
-    const network_finding* worst = nullptr;
+const sensor::network_finding* add_flows(const sensor::network_findings& findings,
+                                         control::node_path_status& status) {
+    const sensor::network_finding* worst = nullptr;
     for (const auto& [address, found] : findings) {
         if (found.path.node_id != status.node) {
             continue;
@@ -76,7 +76,8 @@ const network_finding* add_flows(const network_findings& findings,
         status.packets_acknowledged += found.flow.total.arrived;
         status.packets_lost += found.flow.total.lost;
         status.packets_copied += found.flow.total.copied;
-        if (found.flow.fault != network_fault::none && found.flow.loss_share >= status.loss_ratio) {
+        if (found.flow.fault != sensor::network_fault::none &&
+            found.flow.loss_share >= status.loss_ratio) {
             worst = &found;
             status.interface = found.interface;
             status.loss_ratio = found.flow.loss_share;
@@ -85,12 +86,13 @@ const network_finding* add_flows(const network_findings& findings,
     return worst;
 }
 
-void explain_avoidance(const network_finding* worst, const peer_choice& choice,
+void explain_avoidance(const sensor::network_finding* worst, const peer_choice& choice,
                        control::node_path_status& status) {
     if (worst != nullptr) {
         status.cause = name_of(worst->flow.fault);
-        status.detail = fmt::format("the network from {} to {} {}", worst->interface,
-                                    net::to_string(worst->path.address), fault_text(worst->flow));
+        status.detail =
+            fmt::format("the network from {} to {} {}", worst->interface,
+                        net::to_string(worst->path.address), sensor::fault_text(worst->flow));
         return;
     }
     status.cause = "reported";
@@ -112,7 +114,7 @@ const char* way_of(const peer_choice& choice, const path_facts& facts) {
     if ((facts.networks_up & ~choice.avoided) != 0) {
         return "network";
     }
-    return facts.is_ring_link_up && choice.stands_back == stand_back::no ? "ring" : "none";
+    return facts.is_ring_link_up && choice.stands_back == notes::stand_back::no ? "ring" : "none";
 }
 
 }  // namespace
@@ -137,7 +139,7 @@ std::string closing_text(const peer_choice& choice,
     if (choice.opens_in) {
         text += fmt::format("; the network works again, so the ring opens in {} s",
                             std::chrono::ceil<std::chrono::seconds>(*choice.opens_in).count());
-    } else if (choice.gate == rules::ring_gate::closed) {
+    } else if (choice.gate == notes::ring_gate::closed) {
         text += fmt::format("; the ring opens when the network has been sound for {} s",
                             gate::sound_after.count());
     }
@@ -151,7 +153,7 @@ std::string evidence_text(const blame& now, const std::map<std::uint32_t, std::s
 
 std::vector<path_event> path_report::take(std::uint32_t node_id, const peer_choice& choice,
                                           const path_facts& facts,
-                                          const network_findings& findings) {
+                                          const sensor::network_findings& findings) {
     control::node_path_status now;
     now.node = node_id;
     now.name = facts.name;
@@ -162,7 +164,7 @@ std::vector<path_event> path_report::take(std::uint32_t node_id, const peer_choi
             now.avoided_links.push_back(link);
         }
     }
-    const network_finding* const worst = add_flows(findings, now);
+    const sensor::network_finding* const worst = add_flows(findings, now);
     if (now.ring_stands_back && !facts.closing.empty()) {
         now.cause = "closed";
         now.detail = facts.closing;
@@ -218,4 +220,4 @@ std::vector<control::node_path_status> path_report::status() const {
     return all;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

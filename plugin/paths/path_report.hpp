@@ -10,7 +10,7 @@
 #include "plugin/paths/policy/path_policy.hpp"
 #include "plugin/sensor/network_watch.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 struct path_event {
     bool is_warning = false;
@@ -23,7 +23,7 @@ struct path_facts {
     std::string name;
     bool has_corosync = false;
     bool is_ring_link_up = false;
-    link_set networks_up = 0;
+    notes::link_set networks_up = 0;
     std::string closing{};  // see closing_text()
 };
 
@@ -39,7 +39,7 @@ class path_report {
   public:
     // Returns the events for this node.
     std::vector<path_event> take(std::uint32_t node_id, const peer_choice& choice,
-                                 const path_facts& facts, const network_findings& findings);
+                                 const path_facts& facts, const sensor::network_findings& findings);
     // Forgets the nodes that are not in the decision.
     void keep_only(const path_decision& decision);
     std::vector<control::node_path_status> status() const;
@@ -49,4 +49,4 @@ class path_report {
     std::set<std::uint32_t> standing_back_;  // by the last event
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -19,7 +19,7 @@
 #include "plugin/paths/forecast_report.hpp"
 #include "plugin/paths/services_report.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 namespace {
 
@@ -28,7 +28,8 @@ void log_event(spdlog::logger& log, const path_event& event) {
                       event.message_id);
 }
 
-std::vector<ring_reading> readings_of(const std::vector<std::unique_ptr<running_ring>>& rings) {
+std::vector<ring_reading> readings_of(
+    const std::vector<std::unique_ptr<ringd::running_ring>>& rings) {
     std::vector<ring_reading> all;
     all.reserve(rings.size());
     for (const auto& ring : rings) {
@@ -39,9 +40,9 @@ std::vector<ring_reading> readings_of(const std::vector<std::unique_ptr<running_
 
 }  // namespace
 
-path_service::path_service(const std::vector<std::unique_ptr<running_ring>>& rings, sensor& network,
-                           episode_service& episodes, spdlog::logger& log,
-                           network_watch::firewall_listener on_firewall_test)
+path_service::path_service(const std::vector<std::unique_ptr<ringd::running_ring>>& rings,
+                           sensor::sensor& network, episode_service& episodes, spdlog::logger& log,
+                           sensor::network_watch::firewall_listener on_firewall_test)
     : sensor_(network),
       episodes_(episodes),
       log_(log),
@@ -53,7 +54,7 @@ path_service::path_service(const std::vector<std::unique_ptr<running_ring>>& rin
     }
 }
 
-void path_service::start(const daemon_config& config, const daemon::network_record& former) {
+void path_service::start(const ringd::daemon_config& config, const host::network_record& former) {
     socket_ = config.control_socket;
     record_ = former;
     core_.resume(former, nanoseconds(system_clock().now_ns()));
@@ -67,7 +68,7 @@ void path_service::start(const daemon_config& config, const daemon::network_reco
     });
 }
 
-void path_service::take_config(const daemon_config& config) {
+void path_service::take_config(const ringd::daemon_config& config) {
     boost::asio::post(loop_, [this, paths = config.paths, peers = config.peers] {
         core_.take_config(paths);
         has_relay_ = peers.relays;
@@ -120,18 +121,18 @@ void path_service::read_probes() {
 void path_service::step() {
     const nanoseconds now(system_clock().now_ns());
     read_rings();
-    link_monitor::answer corosync = corosync_.latest();
+    ringd::link_monitor::answer corosync = corosync_.latest();
     corosync.votes.may_be_ignored = manager_.may_ignore_quorum();
     core_.look(std::move(corosync), manager_.has_manager(), now);
     divert();
-    const bool is_drill = cli::drilled_node().has_value();
+    const bool is_drill = host::drilled_node().has_value();
     auto findings = probe(is_drill);
 
     const auto own = sensor_.latest().own;
     std::unique_lock lock(mutex_);
     const bool has_uncarried_subnet = !uncarried_.empty();
     lock.unlock();
-    peer_states peers =
+    sensor::peer_states peers =
         core_.decide({std::move(findings), *own, std::chrono::steady_clock::now() - own->taken_at,
                       flows_.is_working(), is_drill, has_uncarried_subnet, manager_.proxmox()},
                      std::bind_front(&path_recorder::step, &recorder_));
@@ -159,21 +160,22 @@ void path_service::step() {
 void path_service::read_rings() {
     for (std::size_t index = 0; index < rings_.size(); ++index) {
         readings_[index].engine = rings_[index]->engine().statistics();
-        readings_[index].packets = rings_[index]->packets().count_of(tunnel_counter::packets_read);
+        readings_[index].packets =
+            rings_[index]->packets().count_of(ringd::tunnel_counter::packets_read);
     }
 }
 
 void path_service::divert() {
     for (const auto& [node_id, votes] : config_.rules.votes) {
         const auto best = core_.diversion_to(node_id);
-        for (running_ring* const each : rings_) {
+        for (ringd::running_ring* const each : rings_) {
             each->packets().divert(
                 node_id, best && rings_[*best] != each ? &rings_[*best]->packets() : nullptr);
         }
     }
 }
 
-network_findings path_service::probe(bool is_drill) {
+sensor::network_findings path_service::probe(bool is_drill) {
     watch_.probe(std::bind_front(&path_core::is_down_for_knet, &core_));
     auto findings = watch_.findings();
     for (auto& [address, found] : findings) {
@@ -181,7 +183,7 @@ network_findings path_service::probe(bool is_drill) {
     }
     flows_.step(
         config_, watch_.port(),
-        [&](const peer_path& path, unsigned link) {
+        [&](const ringd::peer_path& path, unsigned link) {
             flow_facts facts = facts_of(path.node_id, link);
             facts.copy_until = core_.copies_until(path.node_id, findings);
             return facts;
@@ -208,7 +210,7 @@ flow_facts path_service::facts_of(std::uint32_t node_id, unsigned link) const {
 }
 
 void path_service::apply() {
-    for (running_ring* const each : rings_) {
+    for (ringd::running_ring* const each : rings_) {
         if (!config_.has_host_list()) {  // or else peer_service writes the note
             each->set_note(core_.outcome().note);
         }
@@ -221,22 +223,22 @@ void path_service::apply() {
 }
 
 void path_service::keep_record(nanoseconds now) {
-    const daemon::network_record& record = core_.outcome().record;
+    const host::network_record& record = core_.outcome().record;
     if (record.is_cut_off != record_.is_cut_off) {
         log_event(log_, mark_event(decision_.blamed));
     }
     if (std::exchange(record_, record) != record || now >= renew_at_) {
-        record_error_ = daemon::write_network_record(socket_, record);
-        renew_at_ = now + daemon::network_record::renewal;
+        record_error_ = host::write_network_record(socket_, record);
+        renew_at_ = now + host::network_record::renewal;
     }
 }
 
 loss_sight path_service::loss_sight_of(std::uint32_t node_id,
-                                       const link_monitor::answer& answer) const {
+                                       const ringd::link_monitor::answer& answer) const {
     const peer_choice& choice = decision_.peers.at(node_id);
     loss_sight sight{
         .is_member = std::ranges::count(members_, node_id) != 0,
-        .rings_up = static_cast<link_set>(links_up(answer, node_id) & core_.ring_links()),
+        .rings_up = static_cast<notes::link_set>(links_up(answer, node_id) & core_.ring_links()),
         .avoided = choice.avoided,
         .is_kept_out = choice.is_in_effect};
     for (const ring_reading& each : readings_) {
@@ -251,7 +253,7 @@ loss_sight path_service::loss_sight_of(std::uint32_t node_id,
 }
 
 std::vector<control::node_path_status> path_service::with_losses(
-    const path_input& input, const link_monitor::answer& answer) {
+    const path_input& input, const ringd::link_monitor::answer& answer) {
     // A new connection to the same Corosync names no members at first.
     if (!input.has_corosync || !answer.members.empty()) {
         members_ = input.has_corosync ? answer.members : std::vector<std::uint32_t>();
@@ -281,15 +283,17 @@ std::vector<control::node_path_status> path_service::with_losses(
     return nodes;
 }
 
-void path_service::tell(const path_input& input, const peer_states& peers, const own_states& own) {
-    const link_monitor::answer& answer = peers.corosync;
-    const network_findings& findings = peers.addresses;
+void path_service::tell(const path_input& input, const sensor::peer_states& peers,
+                        const sensor::own_states& own) {
+    const ringd::link_monitor::answer& answer = peers.corosync;
+    const sensor::network_findings& findings = peers.addresses;
     words_.keep_only(decision_);
     for (const auto& [node_id, choice] : decision_.peers) {
-        const link_set up = links_up(answer, node_id);
-        const path_facts facts{
-            config_.names.at(node_id), has_corosync(answer), (up & core_.ring_links()) != 0,
-            static_cast<link_set>(up & ~core_.ring_links()), closing_text(choice, config_.names)};
+        const notes::link_set up = links_up(answer, node_id);
+        const path_facts facts{config_.names.at(node_id), has_corosync(answer),
+                               (up & core_.ring_links()) != 0,
+                               static_cast<notes::link_set>(up & ~core_.ring_links()),
+                               closing_text(choice, config_.names)};
         for (const path_event& event : words_.take(node_id, choice, facts, findings)) {
             log_event(log_, event);
         }
@@ -325,8 +329,8 @@ void path_service::tell(const path_input& input, const peer_states& peers, const
     status_ = std::move(status);
 }
 
-void path_service::find_episodes(const path_input& input, const peer_states& peers,
-                                 const own_states& own) {
+void path_service::find_episodes(const path_input& input, const sensor::peer_states& peers,
+                                 const sensor::own_states& own) {
     episode_input facts{.rules = config_.rules,
                         .paths = input,
                         .decision = decision_,
@@ -349,12 +353,12 @@ void path_service::find_episodes(const path_input& input, const peer_states& pee
     const clock_reading now = read_clocks();
     const auto found = finder_.step(facts, now.steady);
     episodes_.step(found, now);
-    for (const log_line& line : journal_.step(found, config_.names)) {
-        log_event(log_, {line.level != log_level::info, line.text, line.message_id});
+    for (const ringd::log_line& line : journal_.step(found, config_.names)) {
+        log_event(log_, {line.level != ringd::log_level::info, line.text, line.message_id});
     }
 }
 
-std::vector<std::string> path_service::failures(const own_states& own) const {
+std::vector<std::string> path_service::failures(const sensor::own_states& own) const {
     auto all =
         config_.has_host_list() ? std::vector<std::string>() : lost_client_networks(own.networks);
     if (core_.outcome().is_blind) {
@@ -372,8 +376,8 @@ std::vector<std::string> path_service::failures(const own_states& own) const {
 }
 
 std::vector<std::string> path_service::problems(const path_input& input,
-                                                const link_monitor::answer& answer,
-                                                const network_findings& findings) const {
+                                                const ringd::link_monitor::answer& answer,
+                                                const sensor::network_findings& findings) const {
     auto all = config_.problems;
     const auto add = [&all](const std::string& text) {
         if (!text.empty() && std::ranges::count(all, text) == 0) {
@@ -406,4 +410,4 @@ std::vector<std::string> path_service::problems(const path_input& input,
     return all;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

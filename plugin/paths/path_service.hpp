@@ -24,22 +24,22 @@
 #include "plugin/sensor/network_watch.hpp"
 #include "plugin/sensor/sensor.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 class path_service {
   public:
     // The rings, the sensor, the episodes and the log must outlive the service. `on_firewall_test`
     // is called on its thread.
-    path_service(const std::vector<std::unique_ptr<running_ring>>& rings, sensor& network,
-                 episode_service& episodes, spdlog::logger& log,
-                 network_watch::firewall_listener on_firewall_test);
+    path_service(const std::vector<std::unique_ptr<ringd::running_ring>>& rings,
+                 sensor::sensor& network, episode_service& episodes, spdlog::logger& log,
+                 sensor::network_watch::firewall_listener on_firewall_test);
     ~path_service() { stop(); }
     path_service(const path_service&) = delete;
     path_service& operator=(const path_service&) = delete;
 
-    void start(const daemon_config& config, const daemon::network_record& former);
+    void start(const ringd::daemon_config& config, const host::network_record& former);
     // Applies a changed configuration.
-    void take_config(const daemon_config& config);
+    void take_config(const ringd::daemon_config& config);
     // Ends the copies. A ring that stands back goes on doing so.
     void stop();
 
@@ -60,41 +60,45 @@ class path_service {
     std::set<std::uint32_t> partners() const;
     // The nodes to which the ring has closed for good, so that it passes no traffic of theirs.
     std::set<std::uint32_t> shut_out() const;
-    link_monitor::answer corosync() const { return corosync_.latest(); }
+    ringd::link_monitor::answer corosync() const { return corosync_.latest(); }
 
   private:
     using nanoseconds = std::chrono::nanoseconds;
     void step();
     void read_rings();
     void divert();
-    network_findings probe(bool is_drill);
+    sensor::network_findings probe(bool is_drill);
     flow_facts facts_of(std::uint32_t node_id, unsigned link) const;
     void apply();
     void keep_record(nanoseconds now);
-    loss_sight loss_sight_of(std::uint32_t node_id, const link_monitor::answer& answer) const;
+    loss_sight loss_sight_of(std::uint32_t node_id,
+                             const ringd::link_monitor::answer& answer) const;
     std::vector<control::node_path_status> with_losses(const path_input& input,
-                                                       const link_monitor::answer& answer);
-    void tell(const path_input& input, const peer_states& peers, const own_states& own);
-    void find_episodes(const path_input& input, const peer_states& peers, const own_states& own);
+                                                       const ringd::link_monitor::answer& answer);
+    void tell(const path_input& input, const sensor::peer_states& peers,
+              const sensor::own_states& own);
+    void find_episodes(const path_input& input, const sensor::peer_states& peers,
+                       const sensor::own_states& own);
     // Those problems that degrade the cluster.
-    std::vector<std::string> failures(const own_states& own) const;
-    std::vector<std::string> problems(const path_input& input, const link_monitor::answer& answer,
-                                      const network_findings& findings) const;
+    std::vector<std::string> failures(const sensor::own_states& own) const;
+    std::vector<std::string> problems(const path_input& input,
+                                      const ringd::link_monitor::answer& answer,
+                                      const sensor::network_findings& findings) const;
 
-    sensor& sensor_;
+    sensor::sensor& sensor_;
     episode_service& episodes_;
     spdlog::logger& log_;
     boost::asio::io_context loop_;
-    link_monitor corosync_;
+    ringd::link_monitor corosync_;
     manager_watch manager_;
 
     // Used only by the thread.
-    std::vector<running_ring*> rings_;
+    std::vector<ringd::running_ring*> rings_;
     std::vector<ring_reading> readings_;  // in the same order
     path_core core_{readings_};
-    const path_config& config_ = core_.config();
+    const config::path_config& config_ = core_.config();
     const path_decision& decision_ = core_.outcome().decision;
-    network_watch watch_;
+    sensor::network_watch watch_;
     flow_watch flows_;
     link_muter muter_;
     path_recorder recorder_{log_};
@@ -107,7 +111,7 @@ class path_service {
     episode_journal journal_;
     std::vector<std::uint32_t> members_;  // the last that this Corosync has named
     std::string socket_;
-    daemon::network_record record_;
+    host::network_record record_;
     nanoseconds renew_at_{0};
     std::string record_error_;
 
@@ -122,4 +126,4 @@ class path_service {
     std::thread thread_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -3,16 +3,16 @@
 
 #include <fmt/core.h>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // Witnesses that are silent for all nodes may themselves be down.
-std::vector<std::string> lost_client_networks(const std::vector<network_facts>& networks) {
+std::vector<std::string> lost_client_networks(const std::vector<sensor::network_facts>& networks) {
     net::client_sign best = net::client_sign::possible;
-    for (const network_facts& each : networks) {
+    for (const sensor::network_facts& each : networks) {
         best = std::max(best, each.clients);
     }
     std::vector<std::string> lines;
-    for (const network_facts& each : networks) {
+    for (const sensor::network_facts& each : networks) {
         const bool is_in_use = each.view.key.id != 0 || each.view.clients != net::client_sign::none;
         const bool is_sure =
             each.works_elsewhere || (!each.has_carrier && best == net::client_sign::certain);
@@ -27,13 +27,15 @@ std::vector<std::string> lost_client_networks(const std::vector<network_facts>& 
     return lines;
 }
 
-control::services_status services_report(const path_config& config, const path_decision& decision,
-                                         proxmox_state proxmox, const host_states& own) {
-    const service_rule rule = config.host_services.value_or(config.rules.services);
+control::services_status services_report(const config::path_config& config,
+                                         const path_decision& decision,
+                                         config::proxmox_state proxmox,
+                                         const sensor::host_states& own) {
+    const config::service_rule rule = config.host_services.value_or(config.rules.services);
     control::services_status status{
-        .rule = config.host_services == service_rule::unset ? "auto" : name_of(rule),
+        .rule = config.host_services == config::service_rule::unset ? "auto" : name_of(rule),
         .reason = own.use.reason,
-        .has_ha_guests = proxmox == proxmox_state::with_ha_guests,
+        .has_ha_guests = proxmox == config::proxmox_state::with_ha_guests,
         .closes = decision.needs_evidence,
         .no_evidence = decision.needs_evidence ? own.no_evidence : ""};
     if (own.use.users != net::port_users::unknown) {
@@ -45,4 +47,4 @@ control::services_status services_report(const path_config& config, const path_d
     return status;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

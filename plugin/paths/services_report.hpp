@@ -8,11 +8,13 @@
 #include "plugin/paths/policy/path_policy.hpp"
 #include "plugin/sensor/host_sensor.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
-control::services_status services_report(const path_config& config, const path_decision& decision,
-                                         proxmox_state proxmox, const host_states& own);
+control::services_status services_report(const config::path_config& config,
+                                         const path_decision& decision,
+                                         config::proxmox_state proxmox,
+                                         const sensor::host_states& own);
 // One line for each network of clients that this node has lost, although Corosync does not use it.
-std::vector<std::string> lost_client_networks(const std::vector<network_facts>& networks);
+std::vector<std::string> lost_client_networks(const std::vector<sensor::network_facts>& networks);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -7,7 +7,7 @@
 #include "plugin/config/cluster_config.hpp"
 #include "plugin/text/text.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::plan {
 namespace {
 
 // Replaces each line by what `edit` returns for it. That also gets the line's table and its start,
@@ -95,7 +95,7 @@ std::string without_quorum_tables(const std::string& text, const std::string& pa
 
 std::string with_key(const std::string& text, const std::string& path, const std::string& table,
                      const std::string& key, const std::string& word) {
-    return with_key_line(text, path, table, key, toml_string(word));
+    return with_key_line(text, path, table, key, cli::toml_string(word));
 }
 
 std::string without_key(const std::string& text, const std::string& path, const std::string& table,
@@ -158,7 +158,7 @@ std::string without_ring(const std::string& text, const std::string& path, std::
 }
 
 bool has_former_ring(const std::string& text, const std::string& volume) {
-    return text.find("# volume = " + toml_string(volume)) != std::string::npos;
+    return text.find("# volume = " + cli::toml_string(volume)) != std::string::npos;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::plan

@@ -5,7 +5,7 @@
 
 #include <string>
 
-namespace diskhb::cli {
+namespace diskhb::plan {
 
 // The lines of [quorum] and of the tables in it.
 std::string quorum_tables(const std::string& text);
@@ -29,4 +29,4 @@ bool has_former_ring(const std::string& text, const std::string& volume);
 // Its lines become comments, and the first of the other rings gets its keys for `peers`.
 std::string without_ring(const std::string& text, const std::string& path, std::ptrdiff_t index);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::plan

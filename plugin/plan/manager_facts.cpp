@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-namespace diskhb::cli {
+namespace diskhb::plan {
 
 const char* fleeting_interface::manager() const {
     return remover.kind == net::manager_kind::networkd ? "systemd-networkd" : "NetworkManager";
@@ -15,4 +15,4 @@ std::string fleeting_interface::drop_in() const {
                : fmt::format("/etc/NetworkManager/conf.d/{}", drop_in_name);
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::plan

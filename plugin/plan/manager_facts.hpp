@@ -9,7 +9,7 @@
 
 #include "plugin/net/address_keeping.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::plan {
 
 inline constexpr const char* networkd_folder = "/etc/systemd/network";
 inline constexpr const char* drop_in_name = "99-diskhb.conf";
@@ -31,4 +31,4 @@ struct manager_facts {
     std::map<std::string, net::loss_need> to_release{};  // interfaces that it keeps, and must not
 };
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::plan

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 
-namespace diskhb::cli {
+namespace diskhb::plan {
 
 bool setup_plan::changes_anything() const {
     return !format.empty() ||
            std::ranges::any_of(steps, [](const auto& step) { return !step.actions.empty(); });
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::plan

@@ -6,7 +6,7 @@
 
 #include "plugin/plan/plan_facts.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::plan {
 
 // Runs a command, or writes a file.
 struct setup_action {
@@ -60,4 +60,4 @@ struct setup_plan {
     bool changes_anything() const;
 };
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::plan

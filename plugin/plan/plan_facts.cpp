@@ -4,7 +4,7 @@
 #include "device/same_place.hpp"
 #include "diskhb/copy.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::plan {
 
 bool is_among(const word_list& paths, const std::string& path) {
     return std::ranges::any_of(paths,
@@ -64,18 +64,19 @@ std::string plan_facts::leading_volume() const {
     if (!wish.volumes.empty()) {
         return wish.volumes.front();
     }
-    const auto ring = std::ranges::find(config.rings, wish.interface, &configured_ring::interface);
+    const auto ring =
+        std::ranges::find(config.rings, wish.interface, &cli::configured_ring::interface);
     const auto all = ring == config.rings.end() ? config.shared_volumes() : ring->written;
     return all.empty() ? "" : all.front();
 }
 
-const host_config* plan_facts::common_config() const {
+const cli::host_config* plan_facts::common_config() const {
     const auto& all = others.configs;
-    const bool are_alike = std::ranges::all_of(all, [&](const host_config& each) {
+    const bool are_alike = std::ranges::all_of(all, [&](const cli::host_config& each) {
         return each.root == all.front().root &&
-               std::ranges::all_of(each.rings, &configured_ring::is_shared);
+               std::ranges::all_of(each.rings, &cli::configured_ring::is_shared);
     });
     return all.empty() || !are_alike ? nullptr : &all.front();
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::plan

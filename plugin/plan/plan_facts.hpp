@@ -16,7 +16,7 @@
 #include "plugin/plan/manager_facts.hpp"
 #include "plugin/volume/placement.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::plan {
 
 using word_list = std::vector<std::string>;
 
@@ -85,11 +85,11 @@ struct surveyed_host {
     std::string served_name;                         // the cluster's, as the running diskhbd has it
     std::map<unsigned, std::string> link_addresses;  // this node's, in the running Corosync
     unit_state attributes_unit = unit_state::absent;
-    qdevice_unit qdevice = qdevice_unit::none;
+    health::qdevice_unit qdevice = health::qdevice_unit::none;
     bool has_relay_drop_in = false;
-    std::vector<relay_interface> relay;  // empty unless the relay is wanted
+    std::vector<health::relay_interface> relay;  // empty unless the relay is wanted
     manager_facts managers;
-    std::vector<sbd_device_facts> sbd_devices;
+    std::vector<health::sbd_device_facts> sbd_devices;
     daemon::firewall firewall;
     bool is_in_maintenance = false;
     bool has_dlm_on_tcp = false;     // DLM has lockspaces or a resource, and uses TCP
@@ -133,7 +133,7 @@ struct surveyed_seal {
 };
 
 struct surveyed_others {
-    std::vector<host_config> configs;  // their diskhb.toml, if this node's may lack something
+    std::vector<cli::host_config> configs;  // their diskhb.toml, if this node's may lack something
     std::map<std::string, std::string> overwritten;  // files that a shell would replace, by node
     // The rest is known once the nodes have met.
     std::vector<net::ip_prefix> networks;
@@ -146,17 +146,17 @@ struct surveyed_others {
 
 struct plan_facts {
     setup_wish wish;
-    host_config config;
+    cli::host_config config;
     bool is_config_borrowed = false;  // this node has no diskhb.toml, so it is that of the others
     bool has_cluster = true;          // false if corosync.conf is gone, and Corosync does not run
     corosync::corosync_conf conf;
     std::string conf_text;
     std::optional<corosync::corosync_conf> master;  // of Proxmox VE
-    std::optional<conf_record> record;              // from an earlier run on this node
+    std::optional<cli::conf_record> record;         // from an earlier run on this node
     std::string planned_text;                       // left by a run that has not finished
     std::optional<corosync::conf_node> node;        // unset if this host is not in the cluster
 
-    cluster_picture cluster;
+    health::cluster_picture cluster;
     surveyed_host host;
     health::running_state running;
     surveyed_pacemaker pacemaker;
@@ -170,7 +170,7 @@ struct plan_facts {
     // The one that stands for the command: the first that it names, or else that of its ring.
     std::string leading_volume() const;
     // The diskhb.toml of the other nodes; null unless it is the same for all.
-    const host_config* common_config() const;
+    const cli::host_config* common_config() const;
 };
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::plan

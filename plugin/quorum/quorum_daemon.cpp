@@ -286,7 +286,7 @@ void quorum_daemon::tell_score() {
 }
 
 void quorum_daemon::follow_network() {
-    const bool takes_over = daemon::read_network_record(config_.control_socket).takes_over;
+    const bool takes_over = host::read_network_record(config_.control_socket).takes_over;
     if (std::exchange(takes_over_, takes_over) != takes_over) {
         log_.info(takes_over ? "another node has lost its network, so this one would win a tie"
                              : "a tie is decided as configured again");

@@ -9,7 +9,7 @@
 
 #include "diskhb/node_options.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::ring {
 
 // nullopt for an IP packet, which never begins with '{'.
 inline std::optional<daemon_topic> topic_of_datagram(std::span<const std::byte> bytes) noexcept {
@@ -20,4 +20,4 @@ inline std::optional<daemon_topic> topic_of_datagram(std::span<const std::byte> 
     return text.starts_with(R"({"diskhb":"route")") ? daemon_topic::routes : daemon_topic::copy;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ring

@@ -6,7 +6,7 @@
 #include <atomic>
 #include <cstdint>
 
-namespace diskhb::ringd {
+namespace diskhb::ring {
 
 class node_bits {
   public:
@@ -24,4 +24,4 @@ class node_bits {
     std::array<std::atomic<std::uint64_t>, 1024> words_{};
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::ring

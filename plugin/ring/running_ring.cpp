@@ -82,7 +82,7 @@ running_ring::running_ring(const ring_config& config, net::netlink& kernel,
     report_ = interface_.check();
     tunnel_.set_foreign([this, on_message = std::move(on_message)](
                             std::uint32_t from, std::span<const std::byte> packet) {
-        if (const auto topic = topic_of_datagram(packet)) {
+        if (const auto topic = ring::topic_of_datagram(packet)) {
             on_message(from, *topic, packet);
             return true;
         }
@@ -141,7 +141,7 @@ std::string running_ring::log_changes() {
 // On a thread, since the local disk may hang.
 void running_ring::record_seal() {
     if (!std::exchange(has_seen_seal_, true)) {
-        seal_problem_ = cli::in_background("dhb-seal", [link = config_.link]() -> std::string {
+        seal_problem_ = host::in_background("dhb-seal", [link = config_.link]() -> std::string {
             try {
                 if (!daemon::has_seal_record(link)) {
                     cli::replace_entry(daemon::seal_record_path(link), "", 0644);

@@ -181,7 +181,7 @@ bool tunnel::is_needless_copy(std::span<const std::byte> packet) noexcept {
         return false;
     }
     count(tunnel_counter::copies_received);
-    const packet_mark mark = mark_of(udp->payload, udp->payload_bytes);
+    const notes::packet_mark mark = notes::mark_of(udp->payload, udp->payload_bytes);
     return originals_[mark % originals_.size()].load(std::memory_order_relaxed) == mark;
 }
 

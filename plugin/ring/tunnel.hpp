@@ -107,7 +107,7 @@ class tunnel {
     // whether the ring has accepted it. One thread only, after start().
     bool send_copy(std::uint32_t to, std::span<const std::byte> payload) noexcept;
     // This packet has arrived over a network, so deliver() drops its copy. Any thread.
-    void note_original(packet_mark mark) noexcept {
+    void note_original(notes::packet_mark mark) noexcept {
         originals_[mark % originals_.size()].store(mark, std::memory_order_relaxed);
     }
 
@@ -137,11 +137,11 @@ class tunnel {
     // Each counter is changed by only one of the reader's thread, deliver() and send_copy(); any
     // thread may read it.
     std::array<std::atomic<std::uint64_t>, tunnel_counter_count> counters_{};
-    node_bits standing_back_;
-    node_bits shut_out_;
-    node_bits linked_;
+    ring::node_bits standing_back_;
+    ring::node_bits shut_out_;
+    ring::node_bits linked_;
     // A mark that another displaces only lets a double through, which knet drops.
-    std::array<std::atomic<packet_mark>, 16384> originals_{};
+    std::array<std::atomic<notes::packet_mark>, 16384> originals_{};
     std::vector<std::byte> copy_ = std::vector<std::byte>(knet_.mtu_bytes);
     // For each node id of knet, an index of `others_`. The release in divert() pairs with the
     // acquire in send_diverted(), which then sees that entry. Entries never change; the first stays

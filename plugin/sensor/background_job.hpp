@@ -14,7 +14,7 @@
 
 #include "base/thread_name.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 // A job never has real-time priority.
 enum class job_niceness { ordinary, of_daemon };
@@ -65,4 +65,4 @@ class background_job {
     std::future<Result> result_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 // The others must know who shares a subnet, for the relay, and which hosts there are nodes.
 bool is_reported(const network_facts& network) noexcept {
@@ -21,7 +21,7 @@ std::string why_no_evidence(const host_states& host) {
         if (!has_clients(each, host.use) || each.link.index == 0 || each.is_in_doubt) {
             continue;
         }
-        if (is_lost(each.view.state) || each.view.state == rules::network_state::without_gateway) {
+        if (is_lost(each.view.state) || each.view.state == notes::network_state::without_gateway) {
             return fmt::format("{} on {}; repair that network, or remove its routes",
                                each.has_carrier ? "no gateway answers" : "there is no carrier",
                                each.link.name);
@@ -35,4 +35,4 @@ std::string why_no_evidence(const host_states& host) {
     return {};
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -5,7 +5,7 @@
 
 #include "plugin/sensor/host_sensor.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 // Whether it is in the node's report.
 bool is_reported(const network_facts& network) noexcept;
@@ -13,4 +13,4 @@ bool has_clients(const network_facts& network, const net::network_use& use) noex
 // What would spoil a proof, with the remedy; usually empty.
 std::string why_no_evidence(const host_states& host);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

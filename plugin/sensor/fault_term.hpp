@@ -8,7 +8,7 @@
 
 #include "plugin/sensor/recorded.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 class fault_term {
   public:
@@ -35,4 +35,4 @@ class fault_term {
     DISKHB_RECORDED_CLASS(fault_term, length_, end_)
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -6,7 +6,7 @@
 #include <cmath>
 #include <optional>
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 const char* name_of(network_fault fault) noexcept {
     constexpr std::array names{"", "loss", "size", "delay", "flapping"};
@@ -95,4 +95,4 @@ void flow_judge::accuse(network_fault fault, double loss_share, double figure) {
     verdict_.figure = figure;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -9,7 +9,7 @@
 #include "plugin/sensor/flow_tally.hpp"
 #include "plugin/sensor/network_judge.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 enum class network_fault { none, loss, size, delay, flapping };
 const char* name_of(network_fault fault) noexcept;
@@ -59,4 +59,4 @@ class flow_judge {
     fault_term term_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 struct flow_tally {
     std::uint64_t receipts = 0;
@@ -34,4 +34,4 @@ struct flow_tally {
     }
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -6,7 +6,7 @@
 
 #include "base/content_of.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 std::uint64_t forwarded_packets(const std::string& snmp, const std::string& snmp6) {
     std::uint64_t sum = 0;
@@ -40,4 +40,4 @@ bool forwarding_watch::is_forwarding() const noexcept {
     return seen_at_ && clock::now() - *seen_at_ < sign_lasts;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 // The arguments are the texts of /proc/net/snmp and /proc/net/snmp6.
 std::uint64_t forwarded_packets(const std::string& snmp, const std::string& snmp6);
@@ -27,4 +27,4 @@ class forwarding_watch {
     std::optional<clock::time_point> seen_at_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -3,7 +3,7 @@
 
 #include "plugin/net/netlink_reply.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 void frame_exchange::send(int interface_index, std::uint32_t call_sign,
                           const net::host_network* host) {
@@ -82,4 +82,4 @@ std::vector<answer> frame_exchange::answers() {
     return all;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

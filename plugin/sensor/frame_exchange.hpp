@@ -9,7 +9,7 @@
 #include "plugin/sensor/question.hpp"
 #include "plugin/sensor/vlan_hearing.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 class frame_exchange {
   public:
@@ -41,4 +41,4 @@ class frame_exchange {
     std::map<int, trunk> trunks_;  // by the bridge's index
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -4,7 +4,7 @@
 #include <cerrno>
 #include <ctime>
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 namespace {
 
 // An ordinary host needs a millisecond or two.
@@ -101,4 +101,4 @@ void host_reader::look_up_senders(std::span<const answer> answers) {
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

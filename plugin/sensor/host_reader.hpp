@@ -10,7 +10,7 @@
 #include "plugin/sensor/question.hpp"
 #include "plugin/sensor/reading_plan.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 class host_reader {
   public:
@@ -43,4 +43,4 @@ class host_reader {
     bool is_first_ = true;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

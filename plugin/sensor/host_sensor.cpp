@@ -6,7 +6,7 @@
 #include "base/printable.hpp"
 #include "plugin/sensor/client_evidence.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 namespace {
 
 constexpr std::chrono::milliseconds sensor_step{100};
@@ -17,19 +17,19 @@ bool matters(const network_facts& network) {
 }
 
 bool is_impaired(const network_facts& network) {
-    const rules::network_view& view = network.view;
+    const notes::network_view& view = network.view;
     const bool is_weak = is_lost(view.state) ||
-                         view.state == rules::network_state::without_gateway ||
+                         view.state == notes::network_state::without_gateway ||
                          view.answered_percent <= 67;
     return !network.has_carrier || (is_weak && network.works_elsewhere);
 }
 
-port_state port_of(rules::network_state state) {
-    using enum rules::network_state;
+notes::port_state port_of(notes::network_state state) {
+    using enum notes::network_state;
     if (state == no_carrier || state == unknown) {
-        return state == unknown ? port_state::unknown : port_state::no_carrier;
+        return state == unknown ? notes::port_state::unknown : notes::port_state::no_carrier;
     }
-    return state == answers ? port_state::gateway_answers : port_state::gateway_lost;
+    return state == answers ? notes::port_state::gateway_answers : notes::port_state::gateway_lost;
 }
 
 }  // namespace
@@ -137,7 +137,7 @@ host_states host_sensor::step(const host_input& input, question_list& questions)
         const bool has_witnesses = facts.cluster_link || facts.has_storage || each->has_gateway() ||
                                    facts.clients == net::client_sign::certain;
         const bool is_asked =
-            is_doubted_alone || (has_witnesses && ++asked <= rules::network_report::asked_most);
+            is_doubted_alone || (has_witnesses && ++asked <= notes::network_report::asked_most);
         each->step({is_calm_, is_doubted_alone || input.is_in_doubt, is_asked && input.may_ask,
                     input.relay.is_on, is_new_doubt, std::move(missed[facts.link.index])},
                    answers, questions);
@@ -151,17 +151,17 @@ host_states host_sensor::step(const host_input& input, question_list& questions)
     return states();
 }
 
-std::vector<std::vector<const rules::network_view*>> host_sensor::counterparts(
-    std::span<const rules::network_report> told) const {
-    std::vector<rules::network_key> keys;
+std::vector<std::vector<const notes::network_view*>> host_sensor::counterparts(
+    std::span<const notes::network_report> told) const {
+    std::vector<notes::network_key> keys;
     keys.reserve(networks_.size());
     for (const auto& [index, each] : networks_) {
         keys.push_back(each.facts().view.key);
     }
-    std::vector<std::vector<const rules::network_view*>> heard(keys.size());
-    for (const rules::network_report& report : told) {
-        for (const rules::network_view& each : report.networks) {
-            if (const auto ours = rules::find_counterpart(keys, each.key, report)) {
+    std::vector<std::vector<const notes::network_view*>> heard(keys.size());
+    for (const notes::network_report& report : told) {
+        for (const notes::network_view& each : report.networks) {
+            if (const auto ours = notes::find_counterpart(keys, each.key, report)) {
                 heard[*ours].push_back(&each);
             }
         }
@@ -169,7 +169,7 @@ std::vector<std::vector<const rules::network_view*>> host_sensor::counterparts(
     return heard;
 }
 
-void host_sensor::hear_nodes(const std::vector<rules::network_report>& told) {
+void host_sensor::hear_nodes(const std::vector<notes::network_report>& told) {
     const auto heard = counterparts(told);
     auto next = heard.begin();
     for (auto& [index, each] : networks_) {
@@ -186,10 +186,10 @@ std::map<int, std::vector<missed_node>> host_sensor::missed_by_network(
         for (const auto& [index, each] : networks_) {
             const auto& there = *next++;
             const bool has_storage = each.facts().has_storage ||
-                                     std::ranges::any_of(there, &rules::network_view::has_storage);
+                                     std::ranges::any_of(there, &notes::network_view::has_storage);
             if (input.may_ask && index > 0 && (matters(each.facts()) || has_storage)) {
                 found[index].push_back({node_id,
-                                        report.split.value_or(rules::split_report()).call_sign,
+                                        report.split.value_or(notes::split_report()).call_sign,
                                         there.empty() ? std::nullopt : there.front()->own_address});
             }
         }
@@ -276,7 +276,7 @@ std::vector<sensed_network*> host_sensor::by_importance() {
 host_states host_sensor::states() {
     host_states found;
     std::vector<net::attached_network> attached;
-    std::optional<rules::network_state> of_cluster;
+    std::optional<notes::network_state> of_cluster;
     bool has_lost_other = false;
     for (const sensed_network* const each : by_importance()) {
         const network_facts& facts = found.networks.emplace_back(each->facts());
@@ -288,14 +288,14 @@ host_states host_sensor::states() {
             of_cluster = std::max(of_cluster.value_or(facts.view.state), facts.view.state);
         } else {
             has_lost_other |= is_lost(facts.view.state) ||
-                              facts.view.state == rules::network_state::without_gateway;
+                              facts.view.state == notes::network_state::without_gateway;
         }
     }
     for (const route_probe& each : routes_) {
         found.routes.push_back(each.state);
     }
     found.use = net::use_of(attached);
-    rules::own_network& summary = found.summary;
+    own_network& summary = found.summary;
     if (of_cluster) {
         served_nodes_alone_ = found.use.users == net::port_users::nodes_alone;
         summary.port = port_of(*of_cluster);
@@ -353,4 +353,4 @@ bool host_sensor::are_clients_relayed(const host_states& found) const {
     });
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

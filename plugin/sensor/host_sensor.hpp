@@ -10,7 +10,7 @@
 #include "plugin/host/network_record.hpp"
 #include "plugin/sensor/sensed_network.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 // The way to a host that the configuration names.
 struct way_out {
@@ -30,7 +30,7 @@ struct route_state {
     int interface_index = 0;
     std::uint64_t probes = 0;                                      // that have had their time
     bool was_answered = true;                                      // the last of them
-    rules::network_state gateway = rules::network_state::unknown;  // by ARP, while probes are lost
+    notes::network_state gateway = notes::network_state::unknown;  // by ARP, while probes are lost
 };
 
 struct relay_input {
@@ -41,7 +41,7 @@ struct relay_input {
 };
 
 struct host_input {
-    std::vector<rules::network_report> told{};  // by the other nodes
+    std::vector<notes::network_report> told{};  // by the other nodes
     bool is_in_doubt = false;                   // all networks to a living node are silent
     std::set<net::ip_address> doubted{};        // own addresses from which a living node is missed
     std::vector<answer> answers{};
@@ -49,20 +49,20 @@ struct host_input {
     relay_input relay{};
     unsigned nodes_missed = 0;  // living ones
     // The reports of the nodes that Corosync's network has lost, and that the ring may keep.
-    std::map<std::uint32_t, rules::network_report> missed{};
+    std::map<std::uint32_t, notes::network_report> missed{};
 };
 
 struct host_states {
     std::vector<network_facts> networks;
     std::vector<route_state> routes;  // in the order of diskhb.toml
-    rules::own_network summary;
+    own_network summary;
     net::network_use use;
     std::string no_evidence;  // see control::services_status
 };
 
 class host_sensor {
   public:
-    explicit host_sensor(const daemon::network_record& former = {})
+    explicit host_sensor(const host::network_record& former = {})
         : served_nodes_alone_(former.serves_nodes_alone), former_strangers_(former.strangers) {}
 
     // The key `client_networks`; empty without it.
@@ -84,14 +84,14 @@ class host_sensor {
         bool is_answered = false;
     };
 
-    void hear_nodes(const std::vector<rules::network_report>& told);
+    void hear_nodes(const std::vector<notes::network_report>& told);
     std::vector<answer> from_outside(const std::vector<answer>& answers);
     void probe(route_probe& route, std::span<const answer> answers, question_list& questions);
     void inquire(inquiry& whom, int interface_index, const host_input& input,
                  question_list& questions) const;
     // For each of networks_, in their order.
-    std::vector<std::vector<const rules::network_view*>> counterparts(
-        std::span<const rules::network_report> told) const;
+    std::vector<std::vector<const notes::network_view*>> counterparts(
+        std::span<const notes::network_report> told) const;
     std::map<int, std::vector<missed_node>> missed_by_network(const host_input& input) const;
     bool is_doubted(const network_facts& network, const host_input& input) const;
     std::vector<sensed_network*> by_importance();
@@ -113,4 +113,4 @@ class host_sensor {
     std::uint32_t tokens_ = 0;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

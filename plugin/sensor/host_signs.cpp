@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 void host_signs::step(bool has_ping, bool has_traffic) noexcept {
     since_ping_ = has_ping ? 0 : std::min(since_ping_ + 1, ping_lasts);
@@ -17,4 +17,4 @@ bool host_signs::shows_network() const noexcept {
     return !is_absent() && (is_heard() || is_patient);
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

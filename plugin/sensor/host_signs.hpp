@@ -3,7 +3,7 @@
 // which counts steps of 100 ms; not thread-safe.
 #pragma once
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 class host_signs {
   public:
@@ -34,4 +34,4 @@ class host_signs {
     bool had_traffic_ = false;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

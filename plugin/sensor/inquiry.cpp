@@ -3,11 +3,11 @@
 
 #include <tuple>
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 namespace {
 
-using rules::network_state;
-using rules::witness_proof;
+using notes::network_state;
+using notes::witness_proof;
 
 constexpr std::size_t inquired_most = 24;
 constexpr unsigned ignored_pings_most = 3;
@@ -22,7 +22,7 @@ void inquiry::silence::step(bool has_answer, bool is_asked) noexcept {
 }
 
 void inquiry::take(const std::vector<net::ip_address>& listed,
-                   const std::vector<rules::told_witness>& told, bool keeps) {
+                   const std::vector<notes::told_witness>& told, bool keeps) {
     for (witness& each : witnesses_) {
         each.is_listed = false;
         each.told = witness_proof::none;
@@ -42,7 +42,7 @@ void inquiry::take(const std::vector<net::ip_address>& listed,
         found->is_listed = true;
         found->told = std::max(found->told, proof);
     };
-    for (const rules::told_witness& each : told) {
+    for (const notes::told_witness& each : told) {
         list(each.address, each.proof);
     }
     for (const net::ip_address& each : listed) {
@@ -296,14 +296,14 @@ bool inquiry::answers_pings_elsewhere() const {
     return std::ranges::count(witnesses_, witness_proof::ping, &witness::told) != 0;
 }
 
-std::optional<rules::told_witness> inquiry::to_tell() const {
+std::optional<notes::told_witness> inquiry::to_tell() const {
     if (witnesses_.empty()) {
         return std::nullopt;
     }
     const witness& first = witnesses_.front();
     const bool answers = verdict_ == network_state::answers;
-    return rules::told_witness{first.address, answers ? first.proof : witness_proof::none,
+    return notes::told_witness{first.address, answers ? first.proof : witness_proof::none,
                                role_ == role::gateways};
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -9,7 +9,7 @@
 #include "plugin/notes/network_view.hpp"
 #include "plugin/sensor/question.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 class inquiry {
   public:
@@ -39,7 +39,7 @@ class inquiry {
     // `listed`: by this host. `told`: by other nodes. With `keeps`, as during a fault, no witness
     // is forgotten.
     void take(const std::vector<net::ip_address>& listed,
-              const std::vector<rules::told_witness>& told, bool keeps);
+              const std::vector<notes::told_witness>& told, bool keeps);
     // The only witness, which is pinged while its next hop is asked by ARP.
     void aim_at(const net::ip_address& address, const net::ip_address& hop);
     void drop(const net::ip_address& address);
@@ -50,8 +50,8 @@ class inquiry {
     void rest();
 
     // Never `without_gateway` or `no_carrier`.
-    rules::network_state state() const noexcept;
-    bool is_overdue() const noexcept { return verdict_ != rules::network_state::answers; }
+    notes::network_state state() const noexcept;
+    bool is_overdue() const noexcept { return verdict_ != notes::network_state::answers; }
     // Whether the questions since the doubt began are answered, and with little loss.
     bool answers_since_doubt() const noexcept;
     // Whether a silence would mean anything.
@@ -60,17 +60,17 @@ class inquiry {
     bool is_empty() const noexcept { return witnesses_.empty(); }
     // All, those that have answered pings first.
     std::vector<net::ip_address> addresses() const;
-    bool has_proof(rules::witness_proof least) const;
+    bool has_proof(notes::witness_proof least) const;
     bool answers_pings_elsewhere() const;
     // The one that answers, or else the first.
-    std::optional<rules::told_witness> to_tell() const;
+    std::optional<notes::told_witness> to_tell() const;
 
   private:
     struct witness {
         net::ip_address address;
         net::ip_address hop = address;
-        rules::witness_proof proof = rules::witness_proof::none;
-        rules::witness_proof told = rules::witness_proof::none;
+        notes::witness_proof proof = notes::witness_proof::none;
+        notes::witness_proof told = notes::witness_proof::none;
         bool is_listed = false;
         unsigned ignored_pings = 0;  // although it has answered ARP
     };
@@ -96,7 +96,7 @@ class inquiry {
 
     role role_;
     std::vector<witness> witnesses_;  // the one that is asked comes first
-    rules::network_state verdict_ = rules::network_state::unknown;
+    notes::network_state verdict_ = notes::network_state::unknown;
     silence of_clients_;  // no answer of the kind that counts
     silence of_link_;     // none at all
     bool was_in_doubt_ = false;
@@ -112,4 +112,4 @@ class inquiry {
     std::optional<bool> was_answered_;  // the last question that counts
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -66,9 +66,9 @@ class corosync_client {
         loop_.poll();
         if (!is_tracking_) {
             is_tracking_ = !map_.connect() && !map_.track("nodelist.") &&
-                           std::ranges::none_of(settings_prefixes, [this](const char* prefix) {
-                               return map_.track(prefix).failed();
-                           });
+                           std::ranges::none_of(
+                               sensor::settings_prefixes,
+                               [this](const char* prefix) { return map_.track(prefix).failed(); });
             is_current_ = false;
         }
         if (!is_tracking_ || is_current_) {
@@ -93,7 +93,7 @@ class corosync_client {
 
     void follow_settings() {
         std::map<std::string, std::string> values;
-        for (const char* const prefix : settings_prefixes) {
+        for (const char* const prefix : sensor::settings_prefixes) {
             auto part = map_.values(prefix);
             if (!part) {
                 return;
@@ -104,11 +104,11 @@ class corosync_client {
         loop_.restart();
         loop_.poll();  // a reload between two calls has mixed old values with new ones
         if (is_current_) {
-            settings_ = settings_of(values, nodes_);
+            settings_ = sensor::settings_of(values, nodes_);
         }
     }
 
-    vote_count count_votes() {
+    config::vote_count count_votes() {
         has_votes_ = has_votes_ || !votes_.connect();
         if (!has_votes_) {
             return {};

@@ -23,7 +23,7 @@ class link_monitor {
         corosync::link_report links;
         std::set<std::uint16_t> ports;  // all that Corosync has reported so far
         bool is_refused = false;        // for lack of permission, or of space in /dev/shm
-        vote_count votes{};
+        config::vote_count votes{};
         std::vector<corosync::listed_node> nodes{};  // may differ from ours until both are reloaded
         std::vector<std::uint32_t> members{};
         // Connections that have broken. A restart of Corosync may show in nothing else, since a

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 bool network_verdict::is_lost() const noexcept { return missed >= network_judge::lost_after; }
 
@@ -138,4 +138,4 @@ void network_judge::count_gap(std::uint64_t lost) {
     verdict_.loss_share = static_cast<double>(sum) / static_cast<double>(rounds);
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

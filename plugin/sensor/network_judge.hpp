@@ -14,7 +14,7 @@
 
 #include "plugin/sensor/fault_term.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 struct network_verdict {
     bool is_proven = false;  // a probe has been answered, so no firewall drops them all
@@ -106,4 +106,4 @@ class network_judge {
     std::chrono::nanoseconds shortest_{0};  // round trip since the last multiple of forget_after
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

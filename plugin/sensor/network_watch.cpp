@@ -9,17 +9,17 @@
 
 #include "base/clock.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 network_watch::network_watch(boost::asio::io_context& loop, firewall_listener on_firewall_test)
     : loop_(loop), on_firewall_test_(std::move(on_firewall_test)), rounds_(random_incarnation) {}
 
-void network_watch::set_paths(const std::vector<peer_path>& paths, std::uint16_t port,
+void network_watch::set_paths(const std::vector<ringd::peer_path>& paths, std::uint16_t port,
                               bool tests_size) {
     port_ = port;
     rounds_.set_paths(paths, tests_size);
     auto former = std::exchange(sockets_, {});
-    for (const peer_path& path : paths) {
+    for (const ringd::peer_path& path : paths) {
         if (auto kept = former.extract(path.source)) {
             sockets_.insert(std::move(kept));
         } else {
@@ -36,18 +36,18 @@ void network_watch::read() {
     }
 }
 
-void network_watch::probe(const std::function<bool(const peer_path&)>& is_down_for_knet) {
+void network_watch::probe(const std::function<bool(const ringd::peer_path&)>& is_down_for_knet) {
     if (rounds_.is_upkeep()) {
         open_sockets();
     }
     read();
     rounds_.begin_round(
         {is_down_for_knet,
-         [this](const peer_path& path) {
+         [this](const ringd::peer_path& path) {
              return sockets_.at(path.source).datagram_bytes_most(path.address);
          },
          [] { return probe_rounds::time(steady_ns()); },
-         [this](const peer_path& path, const probe_datagram& datagram, std::uint32_t bytes) {
+         [this](const ringd::peer_path& path, const probe_datagram& datagram, std::uint32_t bytes) {
              return sockets_.at(path.source).send(datagram, bytes);
          }});
 }
@@ -86,4 +86,4 @@ void network_watch::take(const probe_datagram& datagram, std::chrono::nanosecond
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/sensor/node_hearing.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 namespace {
 
 // A frame shows only one direction.
@@ -87,4 +87,4 @@ std::set<std::uint32_t> node_hearing::step(const moment& now, std::span<const mi
     return heard;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -10,7 +10,7 @@
 
 #include "plugin/sensor/question.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 struct missed_node {
     std::uint32_t node_id = 0;
@@ -62,4 +62,4 @@ class node_hearing {
     std::map<std::uint32_t, node_signs> nodes_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -6,7 +6,7 @@
 
 #include "plugin/notes/path_view.hpp"
 
-namespace diskhb::rules {
+namespace diskhb::sensor {
 
 // What this node finds on one network, besides its network_view.
 struct network_contact {
@@ -20,14 +20,14 @@ struct network_contact {
 
 struct own_network {
     // This summary is all that hosts without Corosync compare.
-    ringd::port_state port = ringd::port_state::unknown;  // the best of Corosync's networks
+    notes::port_state port = notes::port_state::unknown;  // the best of Corosync's networks
     bool serves_nodes_alone = false;  // Corosync's networks are known to carry no clients
     bool has_lost_other_network = false;
 
-    std::optional<network_report> report{};   // unset until the host has been read
-    std::vector<network_contact> contacts{};  // for each network of the report; none if blind
+    std::optional<notes::network_report> report{};  // unset until the host has been read
+    std::vector<network_contact> contacts{};        // for each network of the report; none if blind
     std::uint32_t call_sign = 0;
     bool has_uncarried_subnet = false;
 };
 
-}  // namespace diskhb::rules
+}  // namespace diskhb::sensor

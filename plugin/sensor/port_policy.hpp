@@ -5,7 +5,7 @@
 
 #include "plugin/notes/network_view.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 enum class port_verdict { unknown, works, silent, no_carrier };
 
@@ -19,7 +19,7 @@ struct port_signs {
     // Answers may be waiting behind other traffic.
     static constexpr unsigned busy_silent_after = 30;
 
-    rules::network_state state = rules::network_state::unknown;
+    notes::network_state state = notes::network_state::unknown;
     // Since any node has answered by this NIC; unset if none is on its network.
     std::optional<unsigned> nodes_missed{};
     bool is_busy = false;
@@ -29,7 +29,7 @@ struct port_signs {
 
     // A NIC that still reaches any host has clients to lose, and no detour gets round a filter.
     port_verdict verdict() const noexcept {
-        using enum rules::network_state;
+        using enum notes::network_state;
         if (state == no_carrier) {
             return port_verdict::no_carrier;
         }
@@ -44,4 +44,4 @@ struct port_signs {
     }
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -5,11 +5,11 @@
 
 #include "base/bytes.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 namespace {
 
-constexpr std::size_t held_at = peer_probe_bytes;
+constexpr std::size_t held_at = ringd::peer_probe_bytes;
 constexpr std::size_t life_at = held_at + 4;
 
 constexpr std::size_t answer_at(std::size_t index) noexcept {
@@ -23,7 +23,7 @@ std::vector<std::byte> encode(const probe_datagram& datagram, std::size_t least_
     const bool is_reply = datagram.probe.is_reply;
     std::vector<std::byte> bytes(std::max(
         least_bytes, is_reply ? probe_datagram::reply_bytes : probe_datagram::probe_bytes));
-    store_bytes(bytes, 0, encode(datagram.probe));
+    store_bytes(bytes, 0, ringd::encode(datagram.probe));
     store(bytes, held_at, datagram.held_us);
     store(bytes, life_at, datagram.life);
     for (std::size_t index = 0; !is_reply && index < datagram.answers.size(); ++index) {
@@ -34,7 +34,7 @@ std::vector<std::byte> encode(const probe_datagram& datagram, std::size_t least_
 }
 
 std::optional<probe_datagram> parse_probe_datagram(std::span<const std::byte> bytes) noexcept {
-    const auto probe = parse_peer_probe(bytes);
+    const auto probe = ringd::parse_peer_probe(bytes);
     if (!probe) {
         return std::nullopt;
     }
@@ -52,4 +52,4 @@ std::optional<probe_datagram> parse_probe_datagram(std::span<const std::byte> by
     return found;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -11,7 +11,7 @@
 
 #include "plugin/sensor/peer_probe.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 // Stands for a reply to a probe that went the other way.
 struct probe_answer {
@@ -21,10 +21,10 @@ struct probe_answer {
 };
 
 struct probe_datagram {
-    static constexpr std::size_t reply_bytes = peer_probe_bytes + 8;
+    static constexpr std::size_t reply_bytes = ringd::peer_probe_bytes + 8;
     static constexpr std::size_t probe_bytes = reply_bytes + 24;
 
-    peer_probe probe;
+    ringd::peer_probe probe;
     std::uint32_t held_us = 0;  // from the arrival of the probe until this reply was sent
     // Differs after each start of the sending diskhbd. A probe with one may get an answer in place
     // of a reply.
@@ -38,4 +38,4 @@ std::vector<std::byte> encode(const probe_datagram& datagram, std::size_t least_
 // would amplify so short a probe.
 std::optional<probe_datagram> parse_probe_datagram(std::span<const std::byte> bytes) noexcept;
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 namespace {
 
@@ -15,7 +15,7 @@ constexpr unsigned resting_rounds = 10;
 constexpr unsigned candidate_eager_probes = 30;
 constexpr unsigned hopeless_rounds = 100;
 
-bool has_same_ends(peer_path one, const peer_path& other) {
+bool has_same_ends(ringd::peer_path one, const ringd::peer_path& other) {
     one.origin = other.origin;
     return one == other;
 }
@@ -25,7 +25,7 @@ bool has_same_ends(peer_path one, const peer_path& other) {
 probe_rounds::probe_rounds(std::function<std::uint64_t()> random)
     : random_(std::move(random)), life_(static_cast<std::uint32_t>(random_()) | 1U) {}
 
-void probe_rounds::set_paths(const std::vector<peer_path>& paths, bool tests_size) {
+void probe_rounds::set_paths(const std::vector<ringd::peer_path>& paths, bool tests_size) {
     tests_size_ = tests_size;
     auto former = std::exchange(paths_, {});
     unsigned found = 0;
@@ -36,13 +36,13 @@ void probe_rounds::set_paths(const std::vector<peer_path>& paths, bool tests_siz
                    ? kept->second
                    : watched{.path = path, .first_token = random_() >> 2};
         each.path = path;
-        each.may_rest = path.origin == path_origin::found && ++found > found_awake_most;
+        each.may_rest = path.origin == ringd::path_origin::found && ++found > found_awake_most;
     }
 }
 
 bool probe_rounds::is_due(const watched& each, bool is_node_in_doubt) const noexcept {
     const network_verdict& verdict = each.judge.verdict();
-    if (each.path.origin == path_origin::candidate && !verdict.is_proven) {
+    if (each.path.origin == ringd::path_origin::candidate && !verdict.is_proven) {
         const unsigned period =
             each.round < candidate_eager_probes ? resting_rounds : hopeless_rounds;
         return each.round == 0 || each.is_invited || rounds_ % period == 0;
@@ -70,7 +70,7 @@ void probe_rounds::begin_round(const surroundings& host) {
         each.is_invited = false;
         if (looks_up_sizes) {
             each.large_bytes =
-                tests_size_ && each.path.origin != path_origin::candidate && !each.may_rest
+                tests_size_ && each.path.origin != ringd::path_origin::candidate && !each.may_rest
                     ? host.datagram_bytes_most(each.path)
                     : 0;
         }
@@ -90,7 +90,7 @@ std::array<probe_answer, 2> probe_rounds::answer(watched& each, bool has_probe,
         if (left-- <= riding.size() && has_probe && owed.may_ride) {
             riding.at(count++) = {owed.token, held_us};
         } else {
-            const peer_probe reply{true, each.path.address, each.path.source, owed.token};
+            const ringd::peer_probe reply{true, each.path.address, each.path.source, owed.token};
             host.send(each.path, {reply, held_us, life_}, 0);
         }
     }
@@ -99,7 +99,7 @@ std::array<probe_answer, 2> probe_rounds::answer(watched& each, bool has_probe,
 }
 
 void probe_rounds::probe(watched& each, const surroundings& host) const {
-    const peer_path& path = each.path;
+    const ringd::peer_path& path = each.path;
     each.round = each.judge.begin_round({host.is_down_for_knet(path), each.large_bytes});
     const std::uint64_t token = each.first_token + 2 * each.round;
     const size_test test = each.judge.size_test_due();
@@ -122,7 +122,7 @@ void probe_rounds::probe(watched& each, const surroundings& host) const {
 network_findings probe_rounds::findings() const {
     network_findings all;
     for (const auto& [address, each] : paths_) {
-        if (each.path.origin != path_origin::candidate || each.judge.verdict().is_proven) {
+        if (each.path.origin != ringd::path_origin::candidate || each.judge.verdict().is_proven) {
             all.emplace_hint(
                 all.end(), address,
                 network_finding{each.path, each.judge.verdict(), each.is_unroutable, {}});
@@ -131,14 +131,14 @@ network_findings probe_rounds::findings() const {
     return all;
 }
 
-bool probe_rounds::knows(const peer_probe& probe) const {
+bool probe_rounds::knows(const ringd::peer_probe& probe) const {
     const auto found = paths_.find(probe.is_reply ? probe.target : probe.source);
     return found != paths_.end() &&
            found->second.path.source == (probe.is_reply ? probe.source : probe.target);
 }
 
 void probe_rounds::take(const probe_datagram& datagram, time arrived_at) {
-    const peer_probe& probe = datagram.probe;
+    const ringd::peer_probe& probe = datagram.probe;
     watched& each = paths_.at(probe.is_reply ? probe.target : probe.source);
     if (probe.is_reply) {
         return take_answer(each, {probe.token, datagram.held_us}, datagram.life, arrived_at);
@@ -164,4 +164,4 @@ void probe_rounds::take_answer(watched& each, const probe_answer& answer, std::u
     each.judge.take(reply);
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -10,10 +10,10 @@
 #include "plugin/sensor/flow_judge.hpp"
 #include "plugin/sensor/probe_datagram.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 struct network_finding {
-    peer_path path;
+    ringd::peer_path path;
     network_verdict verdict;
     bool is_unroutable = false;  // the kernel had no route for the last probe
     std::string error;           // why the socket cannot be opened; usually empty
@@ -32,11 +32,12 @@ class probe_rounds {
 
     enum class dispatch { sent, unroutable, too_large };  // the last: for our own MTU
     struct surroundings {
-        std::function<bool(const peer_path&)> is_down_for_knet;
-        std::function<std::uint32_t(const peer_path&)> datagram_bytes_most;
+        std::function<bool(const ringd::peer_path&)> is_down_for_knet;
+        std::function<std::uint32_t(const ringd::peer_path&)> datagram_bytes_most;
         std::function<time()> now;
         // From the path's source to its address, filled up to `least_bytes`.
-        std::function<dispatch(const peer_path&, const probe_datagram&, std::uint32_t least_bytes)>
+        std::function<dispatch(const ringd::peer_path&, const probe_datagram&,
+                               std::uint32_t least_bytes)>
             send;
     };
 
@@ -44,7 +45,7 @@ class probe_rounds {
     explicit probe_rounds(std::function<std::uint64_t()> random);
 
     // Addresses that remain keep their state. `tests_size`: send large probes too.
-    void set_paths(const std::vector<peer_path>& paths, bool tests_size);
+    void set_paths(const std::vector<ringd::peer_path>& paths, bool tests_size);
     // Whether the next round looks up sizes. That is once a second.
     bool is_upkeep() const noexcept;
     // Sends the probes that are due, and answers all that have arrived. Call every
@@ -52,7 +53,7 @@ class probe_rounds {
     void begin_round(const surroundings& host);
 
     // Whether the datagram is between the two addresses of a path.
-    bool knows(const peer_probe& probe) const;
+    bool knows(const ringd::peer_probe& probe) const;
     // REQUIRES: knows(datagram.probe).
     void take(const probe_datagram& datagram, time arrived_at);
 
@@ -71,7 +72,7 @@ class probe_rounds {
         bool may_ride = false;  // in a probe of ours
     };
     struct watched {
-        peer_path path;
+        ringd::peer_path path;
         network_judge judge{};
         std::uint64_t first_token = 0;  // random, so that a reply to an earlier life counts nothing
         std::uint64_t round = 0;
@@ -97,4 +98,4 @@ class probe_rounds {
     std::map<net::ip_address, watched> paths_;  // by the peer's address
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -69,9 +69,10 @@ udp::endpoint probe_socket::other_end(const peer_probe& probe) const {
     return {net::to_asio(probe.source == own_ ? probe.target : probe.source), port_};
 }
 
-probe_rounds::dispatch probe_socket::send(const probe_datagram& datagram, std::size_t least_bytes) {
-    using enum probe_rounds::dispatch;
-    const auto bytes = encode(datagram, least_bytes);
+sensor::probe_rounds::dispatch probe_socket::send(const sensor::probe_datagram& datagram,
+                                                  std::size_t least_bytes) {
+    using enum sensor::probe_rounds::dispatch;
+    const auto bytes = sensor::encode(datagram, least_bytes);
     const udp::endpoint to = other_end(datagram.probe);
     if (sendto(socket_.get(), bytes.data(), bytes.size(), MSG_DONTWAIT, to.data(),
                static_cast<socklen_t>(to.size())) >= 0) {
@@ -102,7 +103,7 @@ void probe_socket::read(const listener& on_probe) {
 }
 
 bool probe_socket::receive(const listener& on_probe) {
-    std::array<std::byte, probe_datagram::probe_bytes> buffer{};
+    std::array<std::byte, sensor::probe_datagram::probe_bytes> buffer{};
     alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(timespec))> control{};
     udp::endpoint sender;
     iovec piece{buffer.data(), buffer.size()};
@@ -118,7 +119,7 @@ bool probe_socket::receive(const listener& on_probe) {
         return false;
     }
     const auto datagram =
-        parse_probe_datagram(std::span(buffer).first(static_cast<std::size_t>(size)));
+        sensor::parse_probe_datagram(std::span(buffer).first(static_cast<std::size_t>(size)));
     if (!datagram) {
         return true;
     }

@@ -16,7 +16,8 @@ class probe_socket {
   public:
     // Called for probes to this address and for replies to its probes, but only if they come from
     // the other address that they name. The listener must verify a firewall test itself.
-    using listener = std::function<void(const probe_datagram&, std::chrono::nanoseconds waited)>;
+    using listener =
+        std::function<void(const sensor::probe_datagram&, std::chrono::nanoseconds waited)>;
 
     probe_socket(boost::asio::io_context& loop, const net::ip_address& own, std::uint16_t port)
         : loop_(loop), own_(own), port_(port) {}
@@ -24,7 +25,8 @@ class probe_socket {
     // Does nothing if the socket is open.
     boost::system::error_code open();
     // Never blocks. A probe that cannot be sent is lost.
-    probe_rounds::dispatch send(const probe_datagram& datagram, std::size_t least_bytes);
+    sensor::probe_rounds::dispatch send(const sensor::probe_datagram& datagram,
+                                        std::size_t least_bytes);
     // Reads what waits.
     void read(const listener& on_probe);
     // The largest datagram that the route to this address takes; 0 if there is no route.

@@ -9,7 +9,7 @@
 
 #include "plugin/net/netlink.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 // `arp` is also neighbour discovery. A frame goes to all, and another node's frame is its answer.
 // `overheard` is ARP that another host sends unasked. It shows only one direction.
@@ -81,4 +81,4 @@ class question_list {
     unsigned steps_ = 0;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

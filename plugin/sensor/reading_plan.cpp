@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 namespace {
 
 constexpr std::chrono::microseconds rest_per_link{200};
@@ -63,4 +63,4 @@ bool reading_plan::lacks_whole(time now) const noexcept {
     return !has_whole_ || (begun_at_ && now - *begun_at_ > overdue_after);
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

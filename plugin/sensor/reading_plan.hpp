@@ -8,7 +8,7 @@
 #include <cstddef>
 #include <optional>
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 class reading_plan {
   public:
@@ -49,4 +49,4 @@ class reading_plan {
     time ports_at_ = time::min();
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

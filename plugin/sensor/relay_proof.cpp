@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/sensor/relay_proof.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 namespace {
 
 constexpr std::uint32_t steps_per_proof = 2;
@@ -107,4 +107,4 @@ bool relay_proof::is_fresh(const own_address& one) const noexcept {
     return one.answered_at && steps_ - *one.answered_at <= 3 * interval();
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

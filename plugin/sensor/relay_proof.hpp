@@ -10,7 +10,7 @@
 
 #include "plugin/sensor/question.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 // From `overloaded` on, witnesses answer. Services stay only with `complete`.
 enum class relay_state {
@@ -76,4 +76,4 @@ class relay_proof {
     bool is_answered_ = false;  // for all addresses, in the last step
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 namespace {
 
@@ -14,7 +14,7 @@ constexpr unsigned steps_per_ping = 2;
 constexpr unsigned listen_after = 2;
 
 // Unset for a host behind a router, and in a mesh, where it may be behind another port.
-std::optional<int> interface_to(const net::host_network& host, const peer_path& path) {
+std::optional<int> interface_to(const net::host_network& host, const ringd::peer_path& path) {
     const auto own =
         std::ranges::find(host.addresses, path.source, &net::interface_address::address);
     if (host.with_address(path.source).size() != 1 ||
@@ -35,7 +35,7 @@ std::map<net::ip_address, host_signs> roll_call::step(const net::host_network& h
         const auto found = findings.find(each.first);
         return found == findings.end() || found->second.verdict.missed < each.second.missed;
     });
-    std::vector<peer_path> undecided;
+    std::vector<ringd::peer_path> undecided;
     for (const auto& [address, found] : findings) {
         if (found.verdict.missed < listen_after) {
             continue;
@@ -70,12 +70,12 @@ void roll_call::silent_host::listen(const net::host_listener::way& way) {
     }
 }
 
-void roll_call::call(const net::host_network& host, const std::vector<peer_path>& paths,
+void roll_call::call(const net::host_network& host, const std::vector<ringd::peer_path>& paths,
                      std::span<const answer> answers, question_list& questions) {
     // A single host is not asked in each turn.
     const auto turn = ++steps_ % (steps_per_call * std::max<std::size_t>(paths.size(), 2));
     for (std::size_t index = 0; index < paths.size(); ++index) {
-        const peer_path& path = paths[index];
+        const ringd::peer_path& path = paths[index];
         const auto interface = interface_to(host, path);
         const bool has_answer = std::ranges::any_of(answers, [&](const answer& each) {
             return each.kind == question_kind::arp && each.address == path.address &&
@@ -93,4 +93,4 @@ void roll_call::call(const net::host_network& host, const std::vector<peer_path>
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -11,7 +11,7 @@
 #include "plugin/sensor/probe_rounds.hpp"
 #include "plugin/sensor/question.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 class roll_call {
   public:
@@ -33,11 +33,11 @@ class roll_call {
         void listen(const net::host_listener::way& way);
     };
 
-    void call(const net::host_network& host, const std::vector<peer_path>& paths,
+    void call(const net::host_network& host, const std::vector<ringd::peer_path>& paths,
               std::span<const answer> answers, question_list& questions);
 
     std::map<net::ip_address, silent_host> silent_;
     unsigned steps_ = 0;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -9,12 +9,13 @@
 
 #include "plugin/config/knet_delay.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 namespace {
 
 // Nodes and ports stay: node_list.hpp follows the former, and Corosync changes no port of a link.
-corosync::corosync_conf conf_in_force(const daemon_config& config, const std::string& settings) {
+corosync::corosync_conf conf_in_force(const ringd::daemon_config& config,
+                                      const std::string& settings) {
     auto conf = corosync::parse_corosync_conf(settings, "cmap", corosync::is_encryption_enforced());
     conf.nodes = config.nodes;
     for (auto& node : conf.nodes) {
@@ -51,28 +52,28 @@ std::string settings_of(const std::map<std::string, std::string>& values,
     return given + in_force;
 }
 
-daemon_config with_settings(daemon_config config, const toml::table& root,
-                            const std::string& settings) {
+ringd::daemon_config with_settings(ringd::daemon_config config, const toml::table& root,
+                                   const std::string& settings) {
     if (settings.empty() || config.paths.has_host_list()) {
         return config;
     }
     const auto conf = conf_in_force(config, settings);
     const daemon::host_questions never_asked;
-    nodelist_facts facts{conf, never_asked, config.node_id, {}};
+    ringd::nodelist_facts facts{conf, never_asked, config.node_id, {}};
     for (const auto& ring : config.rings) {
         facts.ring_links.insert(ring.link);
     }
     const std::string name = "diskhb.toml";
     auto paths = daemon::top_of(root, name).section("paths");
     paths.take_table("relay");
-    config.paths = read_paths(paths, facts);
+    config.paths = config::read_paths(paths, facts);
     if (!config.peers.ring.empty()) {
-        config.peers.knet_delay = knet_delay_of(conf);
+        config.peers.knet_delay = config::knet_delay_of(conf);
     }
     return config;
 }
 
-std::string timers_and_votes(const path_rules& rules) {
+std::string timers_and_votes(const config::path_rules& rules) {
     constexpr std::array devices = {"no quorum device", "a quorum disk", "a QDevice"};
     return fmt::format("token {} ms, consensus {} ms, {} votes of nodes, {}", rules.token.count(),
                        rules.consensus.count(), rules.all_votes(),
@@ -87,4 +88,4 @@ toml::table with_paths_of(const toml::table& loaded, toml::table now) {
     return now;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -11,7 +11,7 @@
 #include "plugin/config/ring_config.hpp"
 #include "plugin/corosync/cmap.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 // The parts of cmap that settings_of() needs.
 inline constexpr std::array settings_prefixes = {"totem.", "quorum.", "runtime.config.totem.",
@@ -23,13 +23,13 @@ std::string settings_of(const std::map<std::string, std::string>& values,
 
 // Derives `paths` and `peers.knet_delay` anew; `root` is the diskhb.toml of `config`. Reads no file
 // and resolves no name. Changes nothing if `settings` is empty. Throws setup_error.
-daemon_config with_settings(daemon_config config, const toml::table& root,
-                            const std::string& settings);
+ringd::daemon_config with_settings(ringd::daemon_config config, const toml::table& root,
+                                   const std::string& settings);
 
 // A string such as "token 3000 ms, consensus 3600 ms, 2 votes, a QDevice".
-std::string timers_and_votes(const path_rules& rules);
+std::string timers_and_votes(const config::path_rules& rules);
 
 // The file as it is now, but with the table [paths] of `loaded`.
 toml::table with_paths_of(const toml::table& loaded, toml::table now);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

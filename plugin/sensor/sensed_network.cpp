@@ -5,11 +5,11 @@
 
 #include "base/crc32c.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 namespace {
 
-using rules::network_state;
-using rules::witness_proof;
+using notes::network_state;
+using notes::witness_proof;
 
 constexpr unsigned ban_lasts = 6000;
 constexpr std::size_t bans_most = 256;
@@ -25,8 +25,8 @@ void add_missing(std::vector<Element>& to, const std::vector<Element>& more) {
     }
 }
 
-rules::network_key key_of(const net::attached_network& network) {
-    rules::network_key key;
+notes::network_key key_of(const net::attached_network& network) {
+    notes::network_key key;
     key.name = static_cast<std::uint16_t>(crc32c_of(std::as_bytes(std::span(network.link.name))));
     std::set<net::ip_prefix> subnets;
     for (const net::prefix_route& each : network.routes) {
@@ -41,7 +41,7 @@ rules::network_key key_of(const net::attached_network& network) {
         key.id = 1 + *network.cluster_link;
     } else if (!subnets.empty()) {
         key.id = std::max(crc32c_of(std::as_bytes(std::span(subnets.begin()->address.bytes))),
-                          rules::network_key::links_most + 1);
+                          notes::network_key::links_most + 1);
     }
     return key;
 }
@@ -121,13 +121,13 @@ bool sensed_network::can_ask(const net::ip_address& address) const {
            });
 }
 
-void sensed_network::hear(const std::vector<const rules::network_view*>& told,
+void sensed_network::hear(const std::vector<const notes::network_view*>& told,
                           const net::host_network& host) {
     facts_.clients = facts_.view.clients;
     facts_.reason = own_reason_;
     facts_.works_elsewhere = facts_.is_shared = facts_.is_lit_elsewhere = false;
     told_.clear();
-    for (const rules::network_view* const theirs : told) {
+    for (const notes::network_view* const theirs : told) {
         if (theirs->clients > facts_.clients) {
             facts_.clients = theirs->clients;
             facts_.reason = "another node sees clients on " + facts_.link.name;
@@ -138,7 +138,7 @@ void sensed_network::hear(const std::vector<const rules::network_view*>& told,
         if (theirs->own_address && bans_.size() < bans_most) {
             bans_[*theirs->own_address].steps_left = ban_lasts;
         }
-        for (const rules::told_witness& each : theirs->witnesses) {
+        for (const notes::told_witness& each : theirs->witnesses) {
             if (each.proof == witness_proof::inside && bans_.size() < bans_most) {
                 bans_[each.address].steps_left = ban_lasts;
             } else if (const auto homes = host.with_address(each.address);
@@ -342,7 +342,7 @@ void sensed_network::hear_nodes(const moment& now, std::span<const answer> answe
 }
 
 void sensed_network::write_view() {
-    rules::network_view& view = facts_.view;
+    notes::network_view& view = facts_.view;
     view.state = state();
     const bool by_gateway = !gateways_.is_empty() && !is_lost(gateways_.state());
     view.answered_percent = (by_gateway ? gateways_ : hosts_).answered_percent();
@@ -356,9 +356,9 @@ void sensed_network::write_view() {
     view.own_address = has_own ? std::optional(*own) : std::nullopt;
     view.witnesses.clear();
     // Only while another node names it, so that few addresses need room.
-    for (const rules::told_witness& each : told_) {
+    for (const notes::told_witness& each : told_) {
         const auto found = bans_.find(each.address);
-        const rules::told_witness veto{each.address, witness_proof::inside};
+        const notes::told_witness veto{each.address, witness_proof::inside};
         if (found != bans_.end() && found->second.is_ours && each.proof != witness_proof::inside) {
             add_missing(view.witnesses, {veto});
         }
@@ -370,4 +370,4 @@ void sensed_network::write_view() {
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -9,12 +9,12 @@
 #include "plugin/sensor/own_network.hpp"
 #include "plugin/sensor/relay_proof.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 // A network manager takes addresses and routes away with the carrier, so `fixed`, `routes` and
 // `gateways` outlast a fault here. `clients` is what any node sees.
 struct network_facts : net::attached_network {
-    rules::network_view view{};
+    notes::network_view view{};
     bool works_elsewhere = false;  // its witnesses answer another node
     bool is_in_doubt = false;
     bool is_busy = false;           // it moves over a megabit a second; known only while in doubt
@@ -24,7 +24,7 @@ struct network_facts : net::attached_network {
     relay_state relay = relay_state::off;
     bool has_witness = false;
     std::optional<net::ip_address> stranger{};  // a host that is no node, and was once seen there
-    rules::network_contact contact{};
+    network_contact contact{};
 };
 
 class sensed_network {
@@ -53,7 +53,7 @@ class sensed_network {
     // With `client_networks`, the owner's word replaces all guesses.
     void set_named(std::optional<bool> is_named) { is_named_ = is_named; }
     // What the other nodes say about this network.
-    void hear(const std::vector<const rules::network_view*>& told, const net::host_network& host);
+    void hear(const std::vector<const notes::network_view*>& told, const net::host_network& host);
     // An ARP answer has shown that this witness is this node, or its guest.
     void ban(const net::ip_address& address);
     void step(const moment& now, std::span<const answer> answers, question_list& questions);
@@ -75,7 +75,7 @@ class sensed_network {
     bool has_policy_routing() const;
     std::vector<net::ip_address> witnesses_of_relay() const;
     bool can_ask(const net::ip_address& address) const;
-    rules::network_state state() const;
+    notes::network_state state() const;
     void ask_witnesses(const moment& now, bool is_watched, std::span<const answer> answers,
                        question_list& questions);
     void follow_clients(bool is_calm);
@@ -92,7 +92,7 @@ class sensed_network {
     bool is_faulty_ = false;
     bool has_worked_ = false;      // until the doubt began, so that a silence is news
     bool hears_stranger_ = false;  // since the witnesses fell silent
-    std::vector<rules::told_witness> told_;
+    std::vector<notes::told_witness> told_;
     std::map<net::ip_address, ban_record> bans_;
     inquiry gateways_{inquiry::role::gateways};
     inquiry hosts_{inquiry::role::hosts};
@@ -100,4 +100,4 @@ class sensed_network {
     relay_proof proof_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -9,15 +9,15 @@
 
 #include "plugin/net/bound_sockets.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
-sensor::sensor(const daemon_config& config, net::netlink& kernel,
-               const daemon::network_record& former)
+sensor::sensor(const ringd::daemon_config& config, net::netlink& kernel,
+               const host::network_record& former)
     : config_(config),
       kernel_(kernel),
       news_({RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV6_IFADDR}),
       core_(config, lookups(), former, std::random_device()()) {
-    for (const route_config& route : config.routes) {
+    for (const ringd::route_config& route : config.routes) {
         const int error = (route.probe.family == net::ip_family::v4 ? pings_ : pings6_).error();
         if (error != 0 && route.user(config.node_id) != nullptr) {
             throw setup_error(
@@ -135,4 +135,4 @@ void sensor::ask(const outgoing_question& one) {
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -15,13 +15,14 @@
 #include "plugin/sensor/roll_call.hpp"
 #include "plugin/sensor/sensor_core.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 class sensor {
   public:
     // The references must outlive the sensor. Throws setup_error if the gateway
     // of a route cannot be pinged.
-    sensor(const daemon_config& config, net::netlink& kernel, const daemon::network_record& former);
+    sensor(const ringd::daemon_config& config, net::netlink& kernel,
+           const host::network_record& former);
 
     struct relay_way {
         std::map<int, relay_state> relayed{};  // see relay_input
@@ -42,7 +43,7 @@ class sensor {
     std::vector<answer> relayed_answers();
     void ask(const outgoing_question& one);
 
-    const daemon_config& config_;
+    const ringd::daemon_config& config_;
     net::netlink& kernel_;
     host_reader reader_{kernel_};
     net::kernel_news news_;  // or a lost carrier would show only at the next regular reading
@@ -62,4 +63,4 @@ class sensor {
     snapshot latest_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 namespace {
 
@@ -23,9 +23,9 @@ bool has_routed_address(const net::host_network& host) {
 
 }  // namespace
 
-std::set<std::string> interfaces_of_rings(const daemon_config& config) {
+std::set<std::string> interfaces_of_rings(const ringd::daemon_config& config) {
     std::set<std::string> names;
-    for (const ring_config& ring : config.rings) {
+    for (const ringd::ring_config& ring : config.rings) {
         names.insert({ring.interface, ring.route_interface});
     }
     return names;
@@ -52,11 +52,11 @@ bool sensor_core::is_reading_due(const snapshot& last, bool has_news) {
 
 net::link_addresses sensor_core::own_links(const peer_states& peers) const {
     unsigned rings = 0;
-    for (const ring_config& ring : config_.rings) {
+    for (const ringd::ring_config& ring : config_.rings) {
         rings |= 1U << ring.link;
     }
     net::link_addresses links = peers.corosync.links.local_addresses(rings);
-    for (const peer_path& path : config_.peers.paths) {
+    for (const ringd::peer_path& path : config_.peers.paths) {
         if (path.link) {
             links.try_emplace(*path.link, path.source);
         }
@@ -98,12 +98,12 @@ std::vector<outgoing_question> sensor_core::finish(std::chrono::steady_clock::ti
 
 void sensor_core::take_tables(std::shared_ptr<const net::host_network> tables) {
     own_.of_nodes = {config_.cluster_addresses.begin(), config_.cluster_addresses.end()};
-    for (const peer_path& path : config_.peers.paths) {
+    for (const ringd::peer_path& path : config_.peers.paths) {
         own_.of_nodes.insert({path.source, path.address});
     }
     auto fixed = own_.of_nodes;
-    for (const route_config& route : config_.routes) {
-        if (const route_user* const user = route.user(config_.node_id)) {
+    for (const ringd::route_config& route : config_.routes) {
+        if (const ringd::route_user* const user = route.user(config_.node_id)) {
             fixed.insert(user->source);
         }
     }
@@ -123,8 +123,8 @@ void sensor_core::find_ways() {
         qnetd = {way.interface_index, *host, way.gateway.value_or(*host)};
     }
     std::vector<route_target> routes;
-    for (const route_config& route : config_.routes) {
-        const route_user* const user = route.user(config_.node_id);
+    for (const ringd::route_config& route : config_.routes) {
+        const ringd::route_user* const user = route.user(config_.node_id);
         routes.push_back(user == nullptr ? route_target()
                                          : route_target{way_by_gateway(route), user->source,
                                                         route.probe_interval});
@@ -132,7 +132,7 @@ void sensor_core::find_ways() {
     host_.aim(qnetd, routes);
 }
 
-way_out sensor_core::way_by_gateway(const route_config& route) const {
+way_out sensor_core::way_by_gateway(const ringd::route_config& route) const {
     way_out found{0, route.probe, route.gateway};
     if (!own_.tables) {
         return found;
@@ -222,4 +222,4 @@ void sensor_core::measure_traffic() {
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

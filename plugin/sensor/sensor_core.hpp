@@ -10,7 +10,7 @@
 #include "plugin/config/ring_config.hpp"
 #include "plugin/sensor/snapshot.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 // Questions to the kernel that change nothing. Each result is unset after an error.
 struct kernel_lookups {
@@ -37,13 +37,13 @@ struct outgoing_question : question {
 };
 
 // `peers` keeps an address there that a network manager has taken away with the carrier.
-std::set<std::string> interfaces_of_rings(const daemon_config& config);
+std::set<std::string> interfaces_of_rings(const ringd::daemon_config& config);
 
 class sensor_core {
   public:
     // `config` must outlive the core. `call_sign` is random.
-    sensor_core(const daemon_config& config, kernel_lookups kernel,
-                const daemon::network_record& former, std::uint32_t call_sign)
+    sensor_core(const ringd::daemon_config& config, kernel_lookups kernel,
+                const host::network_record& former, std::uint32_t call_sign)
         : config_(config), kernel_(std::move(kernel)), call_sign_(call_sign), host_(former) {}
 
     // See relay_input::relayed.
@@ -67,13 +67,13 @@ class sensor_core {
     net::link_addresses own_links(const peer_states& peers) const;
     void take_tables(std::shared_ptr<const net::host_network> tables);
     void find_ways();
-    way_out way_by_gateway(const route_config& route) const;
+    way_out way_by_gateway(const ringd::route_config& route) const;
     relay_input relay_in(host_reading& reading) const;
     std::optional<outgoing_question> address(const question& one) const;
     void measure_traffic();
     bool has_detours() const noexcept { return config_.peers.relays || !config_.routes.empty(); }
 
-    const daemon_config& config_;
+    const ringd::daemon_config& config_;
     kernel_lookups kernel_;
     std::uint32_t call_sign_;
     std::map<int, relay_state> relayed_;
@@ -87,4 +87,4 @@ class sensor_core {
     bool is_due_ = false;  // the reading of this step
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -3,7 +3,7 @@
 
 #include <climits>
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 namespace {
 
 // See port_signs::nodes_missed. Where no probe has ever passed, knet's links tell.
@@ -58,4 +58,4 @@ host_signs snapshot::signs_of(const net::ip_address& address) const {
     return found == own->signs.end() ? host_signs() : found->second;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

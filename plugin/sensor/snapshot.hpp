@@ -10,12 +10,12 @@
 #include "plugin/sensor/port_policy.hpp"
 #include "plugin/sensor/probe_rounds.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 // The other nodes. This half comes from a thread that never waits for the kernel.
 struct peer_states {
     network_findings addresses{};
-    link_monitor::answer corosync{};
+    ringd::link_monitor::answer corosync{};
     bool is_drill = false;
     host_input for_host{.is_in_doubt = true};
 };
@@ -41,4 +41,4 @@ struct snapshot {
     host_signs signs_of(const net::ip_address& address) const;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

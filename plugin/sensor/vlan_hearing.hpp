@@ -8,7 +8,7 @@
 
 #include "plugin/net/trunk_socket.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
 
 class vlan_hearing {
   public:
@@ -49,4 +49,4 @@ class vlan_hearing {
     std::map<std::uint32_t, std::set<std::uint16_t>> missing_;  // by call sign
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::sensor

@@ -6,7 +6,7 @@
 #include "plugin/plan/conf_edit.hpp"
 #include "plugin/ring/setup/ring_place.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 namespace {
 
 // When the set-up changes a key. `mending`: also in a cluster that has ring and device already.
@@ -35,7 +35,7 @@ occasion occasion_of(const std::string& key, const std::vector<unsigned>& rings)
     }
     const bool is_of_device =
         (key == "quorum.device." + name && is({"model", "votes", "timeout", "sync_timeout"})) ||
-        (key == "quorum." + name && std::ranges::count(keys_without_device, name) != 0);
+        (key == "quorum." + name && std::ranges::count(cli::keys_without_device, name) != 0);
     return is_of_device ? occasion::device : occasion::never;
 }
 
@@ -48,7 +48,7 @@ bool has_left_with_section(const std::string& key, const corosync::corosync_conf
     };
     return (with.has_our_device() && has_left("quorum.device.")) ||
            std::ranges::any_of(rings, [&](unsigned link) {
-               return is_used(with, link) && !is_used(rest, link) &&
+               return ring::is_used(with, link) && !ring::is_used(rest, link) &&
                       has_left(fmt::format("totem.interface.{}.", link));
            });
 }
@@ -101,8 +101,9 @@ std::string foreign_difference(const corosync::corosync_conf& one,
                                const corosync::corosync_conf& other,
                                const std::vector<unsigned>& rings) {
     std::set explained{occasion::mending};
-    if (std::ranges::any_of(
-            rings, [&](unsigned link) { return is_used(one, link) != is_used(other, link); })) {
+    if (std::ranges::any_of(rings, [&](unsigned link) {
+            return ring::is_used(one, link) != ring::is_used(other, link);
+        })) {
         explained.insert(occasion::ring);
     }
     if (one.has_our_device() != other.has_our_device()) {
@@ -130,9 +131,9 @@ std::string with_values_of(const corosync::corosync_conf& agreed, std::string te
                 fmt::format("{} differs from that of another node in {}; make them the same first",
                             agreed.path, key));
         }
-        text = with_value(text, agreed.path, key, value);
+        text = cli::with_value(text, agreed.path, key, value);
     }
     return text;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

@@ -6,7 +6,7 @@
 
 #include "plugin/corosync/conf/corosync_conf.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 
 // A key in which the files differ, and which no unfinished set-up or removal of these rings
 // explains; empty if there is none.
@@ -19,4 +19,4 @@ std::string foreign_difference(const corosync::corosync_conf& one,
 std::string with_values_of(const corosync::corosync_conf& agreed, std::string text,
                            const std::vector<unsigned>& rings);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

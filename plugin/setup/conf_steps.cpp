@@ -7,7 +7,7 @@
 #include "plugin/ring/setup/former_rings.hpp"
 #include "plugin/setup/conf_agreement.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 namespace {
 
 // pvecm takes the same lock. Touching it frees one that has expired. Each write to the master takes
@@ -25,9 +25,9 @@ cp "$1" "$2.diskhb"
 mv "$2.diskhb" "$2")";
 
 // A node that has lost its diskhb.toml cannot tell the rings from the further networks.
-std::vector<unsigned> rings_in(const plan_facts& input, const setup_plan& plan) {
+std::vector<unsigned> rings_in(const plan::plan_facts& input, const plan::setup_plan& plan) {
     auto links = input.config.links();
-    std::ranges::copy(former_rings(input), std::back_inserter(links));
+    std::ranges::copy(ring::former_rings(input), std::back_inserter(links));
     if (!input.wish.remove) {
         links.push_back(plan.link);
         std::ranges::transform(plan.wanted.rings, std::back_inserter(links),
@@ -40,7 +40,7 @@ std::vector<unsigned> rings_in(const plan_facts& input, const setup_plan& plan) 
 
 }  // namespace
 
-void refuse_other_conf(const plan_facts& input, const setup_plan& plan,
+void refuse_other_conf(const plan::plan_facts& input, const plan::setup_plan& plan,
                        const corosync::corosync_conf& other, const std::string& name) {
     if (const auto key = foreign_difference(input.conf, other, rings_in(input, plan));
         !key.empty()) {
@@ -51,25 +51,25 @@ void refuse_other_conf(const plan_facts& input, const setup_plan& plan,
     }
 }
 
-corosync::corosync_conf settle_conf(const plan_facts& input, const std::string& wanted,
-                                    setup_plan& plan) {
+corosync::corosync_conf settle_conf(const plan::plan_facts& input, const std::string& wanted,
+                                    plan::setup_plan& plan) {
     const auto& path = input.conf.path;
     for (const auto& [name, text] : input.others.overwritten) {
         refuse_other_conf(input, plan, corosync::parse_corosync_conf(text, path),
                           "that on " + name);
     }
     plan.new_conf = wanted;
-    auto version = version_of(input.conf);
+    auto version = cli::version_of(input.conf);
     // Proxmox VE takes a new master only with a higher version.
     bool must_raise = wanted != input.conf_text;
     if (input.master) {
         refuse_other_conf(input, plan, *input.master, "its master " + input.master->path);
-        must_raise |=
-            input.master->values() != input.conf.values() && version_of(*input.master) >= version;
-        version = std::max(version, version_of(*input.master));
+        must_raise |= input.master->values() != input.conf.values() &&
+                      cli::version_of(*input.master) >= version;
+        version = std::max(version, cli::version_of(*input.master));
     }
     if (must_raise) {
-        plan.new_conf = with_version(wanted, path, version + 1);
+        plan.new_conf = cli::with_version(wanted, path, version + 1);
     }
     if (input.others.agreed) {
         plan.new_conf = with_values_of(corosync::parse_corosync_conf(*input.others.agreed, path),
@@ -78,42 +78,43 @@ corosync::corosync_conf settle_conf(const plan_facts& input, const std::string& 
     return corosync::parse_corosync_conf(plan.new_conf, path, corosync::is_encryption_enforced());
 }
 
-std::vector<setup_action> push_actions(const plan_facts& input) {
+std::vector<plan::setup_action> push_actions(const plan::plan_facts& input) {
     const auto& shell = input.wish.shell;
     if (!input.pacemaker.runs || input.master || !input.host.programs.contains(shell)) {
         return {};
     }
-    return {{shell == "pcs" ? word_list{"pcs", "cluster", "sync", "corosync"}
-                            : word_list{"crm", "corosync", "push"}}};
+    return {{shell == "pcs" ? plan::word_list{"pcs", "cluster", "sync", "corosync"}
+                            : plan::word_list{"crm", "corosync", "push"}}};
 }
 
-bool is_master_behind(const plan_facts& input, const corosync::corosync_conf& planned) {
+bool is_master_behind(const plan::plan_facts& input, const corosync::corosync_conf& planned) {
     return input.master && input.master->values() != planned.values();
 }
 
-std::vector<setup_action> announce_plan(const plan_facts& input, const std::string& text) {
+std::vector<plan::setup_action> announce_plan(const plan::plan_facts& input,
+                                              const std::string& text) {
     const auto planned = input.conf.path + quorumd::planned_suffix;
     return {{{"cp", "-p", input.conf.path, planned}}, {{}, false, planned, text}};
 }
 
-setup_action retire_plan(const plan_facts& input) {
+plan::setup_action retire_plan(const plan::plan_facts& input) {
     return {{"rm", "-f", input.conf.path + quorumd::planned_suffix}};
 }
 
-setup_step reload_step(const plan_facts& input, precondition needs) {
-    std::vector<setup_action> actions;
+plan::setup_step reload_step(const plan::plan_facts& input, plan::precondition needs) {
+    std::vector<plan::setup_action> actions;
     if (input.master) {
         actions = {{{"sh", "-ec", write_master, "write-master", input.conf.path, input.master->path,
-                     std::to_string(version_of(*input.master))}}};
+                     std::to_string(cli::version_of(*input.master))}}};
     }
     actions.push_back({{"corosync-cfgtool", "-R"}});
     const auto first = input.master ? "write " + input.master->path + ", and " : "";
     return {first + "reload Corosync; no node drops out", actions, needs, true, true};
 }
 
-std::vector<setup_action> network_cleanup(const plan_facts& input,
-                                          const std::set<std::string>& interfaces) {
-    std::vector<setup_action> actions;
+std::vector<plan::setup_action> network_cleanup(const plan::plan_facts& input,
+                                                const std::set<std::string>& interfaces) {
+    std::vector<plan::setup_action> actions;
     for (const auto& interface : interfaces) {
         actions.push_back({{"ip", "link", "delete", interface}, true});
     }
@@ -133,7 +134,8 @@ std::vector<setup_action> network_cleanup(const plan_facts& input,
     return actions;
 }
 
-void require_programs(const plan_facts& input, const word_list& programs, setup_plan& plan) {
+void require_programs(const plan::plan_facts& input, const plan::word_list& programs,
+                      plan::setup_plan& plan) {
     for (const auto& name : programs) {
         if (!input.host.programs.contains(name)) {
             plan.obstacles.emplace_back(
@@ -144,4 +146,4 @@ void require_programs(const plan_facts& input, const word_list& programs, setup_
     }
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

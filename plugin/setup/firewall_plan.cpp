@@ -9,11 +9,11 @@
 #include "plugin/host/programs.hpp"
 #include "plugin/net/interface_name.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 namespace {
 
 // The network of Corosync's first link. Its interface is empty if this host lacks the address.
-daemon::peer_network first_network(const plan_facts& input) {
+daemon::peer_network first_network(const plan::plan_facts& input) {
     daemon::peer_network network;
     const auto own = input.node.value_or(corosync::conf_node()).node_id;
     for (const auto& node : input.conf.nodes) {
@@ -32,7 +32,7 @@ daemon::peer_network first_network(const plan_facts& input) {
 struct needed_traffic {
     daemon::peer_network network;
     std::vector<daemon::firewall_packet> of_rings{};
-    std::vector<needed_port> between_nodes{};
+    std::vector<cli::needed_port> between_nodes{};
     std::string route_interface{};                 // empty without `peers`
     std::vector<daemon::peer_network> of_peers{};  // one for each NIC
 };
@@ -40,12 +40,12 @@ struct needed_traffic {
 needed_traffic traffic_of(const plan_round& round, const ringd::daemon_config& planned) {
     needed_traffic traffic{first_network(round.input)};
     for (const auto& ring : round.config.rings) {
-        traffic.of_rings.push_back(packet_on(ring, round.conf, planned.node_id));
+        traffic.of_rings.push_back(cli::packet_on(ring, round.conf, planned.node_id));
     }
     if (!planned.peers.ring.empty()) {
         traffic.route_interface = ringd::route_interface_of(planned.peers.ring);
     }
-    traffic.between_nodes = ports_between_nodes(planned, round.input.host.addresses);
+    traffic.between_nodes = cli::ports_between_nodes(planned, round.input.host.addresses);
     for (const auto& [user, packet, route_interface] : traffic.between_nodes) {
         if (!route_interface.empty() && std::ranges::count(traffic.of_peers, packet.interface,
                                                            &daemon::peer_network::interface) == 0) {
@@ -55,22 +55,22 @@ needed_traffic traffic_of(const plan_round& round, const ringd::daemon_config& p
     return traffic;
 }
 
-void add_once(word_list& list, const std::string& text) {
+void add_once(plan::word_list& list, const std::string& text) {
     if (std::ranges::count(list, text) == 0) {
         list.push_back(text);
     }
 }
 
 // As diskhb check says it.
-word_list what_is_closed(const daemon::firewall_table& table, const needed_traffic& traffic) {
+plan::word_list what_is_closed(const daemon::firewall_table& table, const needed_traffic& traffic) {
     const daemon::firewall alone{{table}, {}};
-    word_list closed;
+    plan::word_list closed;
     for (const auto& packet : traffic.of_rings) {
-        std::ranges::transform(obstacles_for("Corosync", packet, alone), std::back_inserter(closed),
-                               &finding::line);
+        std::ranges::transform(cli::obstacles_for("Corosync", packet, alone),
+                               std::back_inserter(closed), &finding::line);
     }
-    std::ranges::transform(closed_ports(traffic.between_nodes, alone), std::back_inserter(closed),
-                           &finding::line);
+    std::ranges::transform(cli::closed_ports(traffic.between_nodes, alone),
+                           std::back_inserter(closed), &finding::line);
     for (const auto& network : traffic.of_peers) {
         std::ranges::move(daemon::firewall_obstacles({table}, network, traffic.route_interface),
                           std::back_inserter(closed));
@@ -80,7 +80,7 @@ word_list what_is_closed(const daemon::firewall_table& table, const needed_traff
 
 // Opens only our ports, and on the route interface what is open on the NICs.
 void open_in_ufw(const daemon::firewall_table& table, const needed_traffic& traffic,
-                 word_list& commands, word_list& notes) {
+                 plan::word_list& commands, plan::word_list& notes) {
     const auto open = [&](daemon::firewall_packet packet) {
         for (const auto direction :
              {daemon::packet_direction::incoming, daemon::packet_direction::outgoing}) {
@@ -112,9 +112,9 @@ void open_in_ufw(const daemon::firewall_table& table, const needed_traffic& traf
 
 // Our interfaces join the zone of the first network, so its ports count for them too.
 void open_in_firewalld(const daemon::firewall_table& table, const needed_traffic& traffic,
-                       word_list& commands) {
-    word_list joining;
-    std::map<std::string, word_list> ports;  // by NIC
+                       plan::word_list& commands) {
+    plan::word_list joining;
+    std::map<std::string, plan::word_list> ports;  // by NIC
     const auto open = [&](const daemon::firewall_packet& packet) {
         if (table.follow(packet).is_dropped()) {
             add_once(ports[packet.interface],
@@ -141,7 +141,7 @@ void open_in_firewalld(const daemon::firewall_table& table, const needed_traffic
 bool has_plain_names(const needed_traffic& traffic) {
     return std::ranges::all_of(traffic.of_rings, net::is_plain_name,
                                &daemon::firewall_packet::interface) &&
-           std::ranges::all_of(traffic.between_nodes, [](const needed_port& each) {
+           std::ranges::all_of(traffic.between_nodes, [](const cli::needed_port& each) {
                return net::is_plain_name(each.packet.interface);
            });
 }
@@ -154,7 +154,7 @@ void describe_firewall(plan_round& round, const ringd::daemon_config& planned) {
         return;
     }
     const auto traffic = traffic_of(round, planned);
-    word_list commands;
+    plan::word_list commands;
     for (const auto& table : tables) {
         auto closed = what_is_closed(table, traffic);
         if (closed.empty()) {
@@ -171,4 +171,4 @@ void describe_firewall(plan_round& round, const ringd::daemon_config& planned) {
     round.plan.firewall_command = fmt::to_string(fmt::join(commands, " && "));
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

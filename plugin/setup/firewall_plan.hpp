@@ -5,9 +5,9 @@
 #include "plugin/config/ring_config.hpp"
 #include "plugin/setup/plan_round.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 
 // firewalld and ufw get one command for all interfaces; any other table gets a note for each.
 void describe_firewall(plan_round& round, const ringd::daemon_config& planned);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

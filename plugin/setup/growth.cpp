@@ -6,7 +6,7 @@
 #include "plugin/corosync/conf/link_roles.hpp"
 #include "plugin/ring/setup/ring_place.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 namespace {
 
 // The lowest priorities that put all networks above `least`, and keep their order.
@@ -37,8 +37,8 @@ std::string free_address(const corosync::corosync_conf& conf, unsigned link) {
 
 }  // namespace
 
-std::string with_fit_networks(const plan_facts& input, const std::string& text,
-                              const host_config& config) {
+std::string with_fit_networks(const plan::plan_facts& input, const std::string& text,
+                              const cli::host_config& config) {
     const auto conf = corosync::parse_corosync_conf(text, input.conf.path);
     const auto rings = config.links();
     const auto networks = corosync::network_links(conf, rings);
@@ -58,7 +58,8 @@ std::string with_fit_networks(const plan_facts& input, const std::string& text,
     for (const unsigned link : networks) {
         const auto& now = conf.links.at(link);
         const auto set = [&](const char* key, unsigned value) {
-            result = with_value(result, conf.path, fmt::format("totem.interface.{}.{}", link, key),
+            result =
+                cli::with_value(result, conf.path, fmt::format("totem.interface.{}.{}", link, key),
                                 std::to_string(value));
         };
         if (const unsigned priority = lifted(conf, networks, outranked).at(now.priority);
@@ -68,7 +69,7 @@ std::string with_fit_networks(const plan_facts& input, const std::string& text,
         const bool is_new =
             !config.avoids_faulty_network() &&
             conf.values(fmt::format("totem.interface.{}.knet_ping_", link)).empty() &&
-            (outranked != 0 || !is_used(set_up, link));
+            (outranked != 0 || !ring::is_used(set_up, link));
         if (is_new ||
             (has_shrunk && now.timers_given && now.ping_timeout_ms == set_up.totem.token_ms / 2 &&
              4 * now.ping_timeout_ms > 3 * conf.totem.token_ms)) {
@@ -79,13 +80,14 @@ std::string with_fit_networks(const plan_facts& input, const std::string& text,
     return result;
 }
 
-word_list how_to_add_node(const plan_facts& input) {
-    word_list for_pvecm{"To add a node, install the packages there, and run there:"};
+plan::word_list how_to_add_node(const plan::plan_facts& input) {
+    plan::word_list for_pvecm{"To add a node, install the packages there, and run there:"};
     std::string pvecm = "pvecm add " + input.conf.nodes.front().name;
     std::string pcs = "pcs cluster node add NAME --start --enable";
-    word_list by_hand{"To add a node, install the packages there, and give it in corosync.conf:"};
+    plan::word_list by_hand{
+        "To add a node, install the packages there, and give it in corosync.conf:"};
     for (unsigned link = 0; link < corosync::link_count_max; ++link) {
-        if (!is_used(input.conf, link)) {
+        if (!ring::is_used(input.conf, link)) {
             continue;
         }
         const bool is_ring = std::ranges::count(input.config.links(), link) != 0;
@@ -99,12 +101,13 @@ word_list how_to_add_node(const plan_facts& input) {
         }
     }
     for_pvecm.push_back(pvecm);
-    auto lines = input.master ? for_pvecm
-                 : input.host.programs.contains("pcs")
-                     ? word_list{"To add a node, install the packages there, and run here:", pcs}
-                     : by_hand;
+    auto lines =
+        input.master ? for_pvecm
+        : input.host.programs.contains("pcs")
+            ? plan::word_list{"To add a node, install the packages there, and run here:", pcs}
+            : by_hand;
     lines.emplace_back("When it is a member, run diskhb setup --apply there.");
     return lines;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

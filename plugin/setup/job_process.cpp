@@ -16,7 +16,7 @@
 #include "plugin/host/file.hpp"
 #include "plugin/text/interrupt.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 namespace {
 
 using namespace std::chrono_literals;
@@ -32,7 +32,7 @@ struct job_state {
 BOOST_DESCRIBE_STRUCT(job_state, (), (request, pid, output))
 
 void write_state(const job_state& state) {
-    replace_entry(state_path, control::json_text(control::as_json(state)), 0600);
+    cli::replace_entry(state_path, control::json_text(control::as_json(state)), 0600);
 }
 
 job_state read_state() {
@@ -97,8 +97,8 @@ void end_job(const job_state& state) {
 control::setup_output follow_job(const std::string& request,
                                  const std::function<void(const job_report&)>& job,
                                  const job_report& report) {
-    catch_signals({SIGINT, SIGTERM});
-    for (; !interrupted; std::this_thread::sleep_for(100ms)) {
+    cli::catch_signals({SIGINT, SIGTERM});
+    for (; !cli::interrupted; std::this_thread::sleep_for(100ms)) {
         if (const auto lock = try_lock()) {
             start_job(request, job);
             break;
@@ -122,13 +122,13 @@ control::setup_output follow_job(const std::string& request,
         }
         report(output);
         waits = output.state == "waiting" ? waits + 1 : 0;
-        if (has_ended || (waits >= looks_while_waiting && !interrupted)) {
+        if (has_ended || (waits >= looks_while_waiting && !cli::interrupted)) {
             return output;
         }
-        if (interrupted) {
+        if (cli::interrupted) {
             end_job(state);
         }
     }
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

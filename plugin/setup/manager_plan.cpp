@@ -8,24 +8,25 @@
 
 #include "plugin/status/facts/manager_survey.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 namespace {
 
 constexpr const char* drop_in_head = "# Written by diskhb setup, and deleted by its removal.\n";
 
 // A manager that does not run reads its files when it starts.
-setup_action reload_of(net::manager_kind kind) {
-    return {kind == net::manager_kind::networkd ? word_list{"networkctl", "reload"}
-                                                : word_list{"nmcli", "general", "reload", "conf"},
+plan::setup_action reload_of(net::manager_kind kind) {
+    return {kind == net::manager_kind::networkd
+                ? plan::word_list{"networkctl", "reload"}
+                : plan::word_list{"nmcli", "general", "reload", "conf"},
             true};
 }
 
 }  // namespace
 
-void describe_managers(const manager_facts& facts, setup_plan& plan) {
-    const auto found = manager_findings(facts);
+void describe_managers(const plan::manager_facts& facts, plan::setup_plan& plan) {
+    const auto found = status::manager_findings(facts);
     for (std::size_t index = 0; index < facts.fleeting.size(); ++index) {
-        if (const fleeting_interface& each = facts.fleeting[index]; each.obstacle.empty()) {
+        if (const plan::fleeting_interface& each = facts.fleeting[index]; each.obstacle.empty()) {
             plan.price.push_back(
                 fmt::format("{} will keep the addresses of {} without a carrier, by {}.",
                             each.manager(), each.name, each.drop_in()));
@@ -35,16 +36,17 @@ void describe_managers(const manager_facts& facts, setup_plan& plan) {
     }
 }
 
-std::vector<setup_action> keep_addresses(const manager_facts& facts) {
+std::vector<plan::setup_action> keep_addresses(const plan::manager_facts& facts) {
     std::map<std::string, std::string> files;
     std::set<net::manager_kind> kinds;
     for (const auto& [name, need] : facts.to_release) {
         kinds.insert(net::manager_kind::network_manager);
-        auto& text = files.try_emplace(fleeting_interface().drop_in(), facts.of_network_manager)
-                         .first->second;
-        boost::erase_all(text, keeping_section(name));
+        auto& text =
+            files.try_emplace(plan::fleeting_interface().drop_in(), facts.of_network_manager)
+                .first->second;
+        boost::erase_all(text, status::keeping_section(name));
     }
-    for (const fleeting_interface& each : facts.fleeting) {
+    for (const plan::fleeting_interface& each : facts.fleeting) {
         if (!each.obstacle.empty()) {
             continue;
         }
@@ -57,11 +59,11 @@ std::vector<setup_action> keep_addresses(const manager_facts& facts) {
             continue;
         }
         auto& text = files.try_emplace(path, facts.of_network_manager).first->second;
-        const auto section = keeping_section(each.name);
+        const auto section = status::keeping_section(each.name);
         text += text.empty() ? drop_in_head : "";
         text += text.find(section) == std::string::npos ? section : "";
     }
-    std::vector<setup_action> actions;
+    std::vector<plan::setup_action> actions;
     actions.reserve(files.size() + kinds.size());
     for (const auto& [path, text] : files) {
         actions.push_back({.command = {}, .file = path, .content = text});
@@ -73,10 +75,10 @@ std::vector<setup_action> keep_addresses(const manager_facts& facts) {
 // Once its drop-in is gone, the next reload of systemd-networkd removes each virtual IP, and
 // Pacemaker may start one here at any moment. So that file goes to /run, where it lasts until the
 // next boot.
-std::vector<setup_action> remove_drop_ins(const manager_facts& facts) {
-    std::vector<setup_action> actions;
+std::vector<plan::setup_action> remove_drop_ins(const plan::manager_facts& facts) {
+    std::vector<plan::setup_action> actions;
     for (const std::filesystem::path path : facts.drop_ins) {
-        if (path == fleeting_interface().drop_in()) {
+        if (path == plan::fleeting_interface().drop_in()) {
             actions.push_back({{"rm", "-f", path}});
             actions.push_back(reload_of(net::manager_kind::network_manager));
             continue;
@@ -92,4 +94,4 @@ std::vector<setup_action> remove_drop_ins(const manager_facts& facts) {
     return actions;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

@@ -5,10 +5,10 @@
 
 #include "plugin/setup/setup_plan.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 
-void describe_managers(const manager_facts& facts, setup_plan& plan);
-std::vector<setup_action> keep_addresses(const manager_facts& facts);
-std::vector<setup_action> remove_drop_ins(const manager_facts& facts);
+void describe_managers(const plan::manager_facts& facts, plan::setup_plan& plan);
+std::vector<plan::setup_action> keep_addresses(const plan::manager_facts& facts);
+std::vector<plan::setup_action> remove_drop_ins(const plan::manager_facts& facts);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

@@ -15,13 +15,13 @@
 #include "plugin/volume/tools/key_maker.hpp"
 #include "plugin/volume/tools/volume_access.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 namespace {
 
-std::vector<host_config> configs_of_others(const plan_facts& input) {
-    auto cluster = ask_here(input.config, input.conf, input.wish.socket).cluster;
-    ask_others(cluster, input.config, input.wish.socket, check_timeout);
-    std::vector<host_config> configs;
+std::vector<cli::host_config> configs_of_others(const plan::plan_facts& input) {
+    auto cluster = status::ask_here(input.config, input.conf, input.wish.socket).cluster;
+    status::ask_others(cluster, input.config, input.wish.socket, cli::check_timeout);
+    std::vector<cli::host_config> configs;
     for (const auto& [node_id, note] : cluster.notes) {
         const auto& check = note.check;
         if (!check) {
@@ -32,7 +32,7 @@ std::vector<host_config> configs_of_others(const plan_facts& input) {
             continue;
         }
         auto theirs =
-            parse_host_config(fmt::format("{}\n", fmt::join(*lines, "\n")), input.config.path);
+            cli::parse_host_config(fmt::format("{}\n", fmt::join(*lines, "\n")), input.config.path);
         // Root writes the corosync.conf that the file names.
         if (theirs.corosync_conf == input.conf.path) {
             configs.push_back(std::move(theirs));
@@ -43,9 +43,9 @@ std::vector<host_config> configs_of_others(const plan_facts& input) {
 
 // Null unless one file fits this node. Those of two sites may differ in their lists of nodes, which
 // the team writes anew.
-const host_config* config_to_borrow(const plan_facts& input) {
+const cli::host_config* config_to_borrow(const plan::plan_facts& input) {
     const auto& named = input.wish.volumes;
-    const auto is_meant = [&](const host_config& config) {
+    const auto is_meant = [&](const cli::host_config& config) {
         return named.empty() || std::ranges::count(config.shared_volumes(), named.front()) != 0;
     };
     if (const auto* const common = input.common_config()) {
@@ -55,8 +55,8 @@ const host_config* config_to_borrow(const plan_facts& input) {
         std::error_code ignored;
         return std::filesystem::exists(path, ignored);
     };
-    const host_config* found = nullptr;
-    word_list found_volumes;
+    const cli::host_config* found = nullptr;
+    plan::word_list found_volumes;
     for (const auto& theirs : input.others.configs) {
         const auto rings = health::layout_in(theirs).rings;
         if (rings.size() != 1 || !rings.front().sites) {
@@ -76,29 +76,29 @@ const host_config* config_to_borrow(const plan_facts& input) {
 }
 
 // Only keys that open the volume are taken, so it does not matter who offers them.
-std::string keys_from_elsewhere(const plan_facts& input, format::superblock& volume) {
+std::string keys_from_elsewhere(const plan::plan_facts& input, format::superblock& volume) {
     const auto opens = [&](const std::string& keys) {
-        return !keys.empty() && !try_key("", volume, {"", keys});
+        return !keys.empty() && !cli::try_key("", volume, {"", keys});
     };
     const auto& file = input.config.key.file;
-    if (auto former = content_of(file + removed_suffix); opens(former)) {
+    if (auto former = content_of(file + plan::removed_suffix); opens(former)) {
         return former;
     }
-    auto others = other_nodes(input.conf);
-    run_command_on(others, {"cat", file}, ssh_timeout);
+    auto others = host::other_nodes(input.conf);
+    host::run_command_on(others, {"cat", file}, host::ssh_timeout);
     const auto found =
         std::ranges::find_if(others, [&](const auto& node) { return opens(node.result.output); });
     return found == others.end() ? "" : found->result.output;
 }
 
 // A node that was away may have missed a change. Its file must not decide for the cluster.
-void refuse_outdated(const plan_facts& input) {
+void refuse_outdated(const plan::plan_facts& input) {
     const auto& own = input.config;
     const auto* const common = input.common_config();
-    const auto theirs = common != nullptr ? *common : host_config();
+    const auto theirs = common != nullptr ? *common : cli::host_config();
     const bool has_other_mode = own.has_quorum && theirs.has_quorum &&
-                                mode_in(own) != mode_in(theirs) && input.wish.quorum_mode.empty() &&
-                                !input.wish.without_quorum;
+                                cli::mode_in(own) != cli::mode_in(theirs) &&
+                                input.wish.quorum_mode.empty() && !input.wish.without_quorum;
     if (has_other_mode || (own.rings.empty() && !theirs.rings.empty())) {
         throw setup_error(
             exit_config,
@@ -109,13 +109,13 @@ void refuse_outdated(const plan_facts& input) {
 }
 
 // With a shell, one node adds a further ring for all, and could not give the others a key.
-bool seals_new_volume(const plan_facts& input, const std::string& key_source) {
+bool seals_new_volume(const plan::plan_facts& input, const std::string& key_source) {
     return key_source == input.config.key.file || input.wish.shell.empty() ||
            input.config.rings.size() <= 1;
 }
 
 // Neither mode is harmless in every cluster, so none is the default.
-void require_quorum_mode(const plan_facts& input) {
+void require_quorum_mode(const plan::plan_facts& input) {
     const bool is_new =
         !input.config.has_quorum && !input.conf.has_our_device() && input.planned_text.empty();
     if (is_new && input.wish.with_quorum && input.wish.quorum_mode.empty()) {
@@ -130,7 +130,7 @@ void require_quorum_mode(const plan_facts& input) {
 
 }  // namespace
 
-void find_config(plan_facts& input) {
+void find_config(plan::plan_facts& input) {
     const auto& wish = input.wish;
     auto& config = input.config;
     const bool may_have_ring =
@@ -158,11 +158,12 @@ void find_config(plan_facts& input) {
     refuse_outdated(input);
 }
 
-void find_key(plan_facts& input, formatted_volumes volumes) {
+void find_key(plan::plan_facts& input, formatted_volumes volumes) {
     const auto& key = input.config.key;
-    const auto authkey = authkey_of(input.conf);
-    const auto source =
-        key_source(key.file, authkey.empty() ? key_source(key.file + removed_suffix, "") : authkey);
+    const auto authkey = volume::authkey_of(input.conf);
+    const auto source = volume::key_source(
+        key.file,
+        authkey.empty() ? volume::key_source(key.file + plan::removed_suffix, "") : authkey);
     input.seal.is_used =
         volumes.empty() ? seals_new_volume(input, source) : volumes.front().second.is_sealed();
     input.seal.authkey = input.seal.is_used && source != key.file ? source : "";
@@ -171,7 +172,7 @@ void find_key(plan_facts& input, formatted_volumes volumes) {
     if (volumes.empty()) {
         // A user who may not read the key can still see the plan.
         const bool can_read = input.seal.is_used && access(source.c_str(), R_OK) == 0;
-        input.seal.key_id = can_read ? key_to_seal_with(source, authkey)->id() : 0;
+        input.seal.key_id = can_read ? volume::key_to_seal_with(source, authkey)->id() : 0;
         return;
     }
     volume_key used{source.empty() ? key.file : source};
@@ -179,12 +180,12 @@ void find_key(plan_facts& input, formatted_volumes volumes) {
     for (auto& [path, volume] : volumes) {
         // As diskhbd will. A quorum disk may have an unsealed volume of its own.
         const bool is_of_quorum =
-            path == input.wish.quorum_volume || is_among(input.config.quorum_volumes, path);
+            path == input.wish.quorum_volume || plan::is_among(input.config.quorum_volumes, path);
         used.allows_unsealed =
             daemon::key_in(input.config.root, input.config.path,
                            !is_of_quorum && daemon::were_rings_sealed(input.config.root))
                 .allows_unsealed;
-        const auto locked = try_key(path, volume, used);
+        const auto locked = cli::try_key(path, volume, used);
         if (!locked) {
             continue;
         }
@@ -206,7 +207,7 @@ void find_key(plan_facts& input, formatted_volumes volumes) {
     }
 }
 
-void find_repairs(plan_facts& input) {
+void find_repairs(plan::plan_facts& input) {
     for (const std::filesystem::path file : {input.config.path, input.conf.path}) {
         const auto is_closed = [](const std::string& path) {
             return !daemon::why_closed_to_service(path, daemon::volume_access::read).empty();
@@ -242,4 +243,4 @@ void find_repairs(plan_facts& input) {
     }
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

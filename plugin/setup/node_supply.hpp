@@ -6,17 +6,17 @@
 #include "format/superblock.hpp"
 #include "plugin/setup/setup_plan.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 
 // Asks diskhb-watch on the other nodes.
-void find_config(plan_facts& input);
+void find_config(plan::plan_facts& input);
 
 // With their paths. The first decides whether new volumes are sealed.
 using formatted_volumes = std::vector<std::pair<std::string, format::superblock>>;
 
 // Rules out each volume that no key opens.
-void find_key(plan_facts& input, formatted_volumes volumes);
+void find_key(plan::plan_facts& input, formatted_volumes volumes);
 
-void find_repairs(plan_facts& input);
+void find_repairs(plan::plan_facts& input);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

@@ -12,40 +12,40 @@
 #include "plugin/setup/wanted_layout.hpp"
 #include "plugin/status/facts/start_survey.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 namespace {
 
-void object_if(bool applies, int exit_code, const std::string& text, setup_plan& plan) {
+void object_if(bool applies, int exit_code, const std::string& text, plan::setup_plan& plan) {
     if (applies) {
         plan.obstacles.emplace_back(exit_code, text);
     }
 }
 
-void object_to(const std::string& danger, setup_plan& plan) {
+void object_to(const std::string& danger, plan::setup_plan& plan) {
     object_if(!danger.empty(), exit_unsafe, danger, plan);
 }
 
 // Only a new quorum disk is refused. One that exists gets a note, since a repair must work, and a
 // move to another volume passes through this layout.
-void refuse_one_room(const plan_facts& input, const host_config& planned) {
+void refuse_one_room(const plan::plan_facts& input, const cli::host_config& planned) {
     const bool is_new = input.wish.with_quorum && !input.config.has_quorum &&
                         !input.conf.has_our_device() && !input.cluster.quorum;
-    if (is_new && quorum_in_one_room(planned)) {
+    if (is_new && cli::quorum_in_one_room(planned)) {
         throw setup_error(
             exit_usage,
             fmt::format("the quorum disk would lie only on {}, so the loss of that room could stop "
                         "the other; name a volume at a third site: {}",
-                        planned.quorum_volumes.front(), third_site_command(planned)));
+                        planned.quorum_volumes.front(), cli::third_site_command(planned)));
     }
 }
 
-bool is_loaded(const plan_facts& input, unsigned link) {
+bool is_loaded(const plan::plan_facts& input, unsigned link) {
     return input.running.links && input.running.links->contains(link);
 }
 
 std::string why_last_ring(const plan_round& round) {
     const auto works = [&](unsigned link) {
-        return is_loaded(round.input, link) && does_ring_work(round.input.cluster, link);
+        return is_loaded(round.input, link) && health::does_ring_work(round.input.cluster, link);
     };
     if (std::ranges::none_of(round.gaps.links(health::gap_kind::ring_surplus), works) ||
         std::ranges::any_of(round.target.rings, works, &health::ring_layout::link)) {
@@ -63,12 +63,13 @@ void object_to_removal(plan_round& round) {
         std::ranges::any_of(round.gaps.links(health::gap_kind::ring_surplus),
                             [&](unsigned link) { return is_loaded(input, link); });
     if (input.wish.drops_ring()) {
-        for (const auto& refusal : refusals_of(round.config, host_with(input, round.conf))) {
+        for (const auto& refusal :
+             status::refusals_of(round.config, cli::host_with(input, round.conf))) {
             plan.obstacles.emplace_back(exit_config, refusal);
         }
     }
-    if (guard_of(round) != precondition::none) {
-        object_to(why_dependent(round.conf, picture_for_guards(input), loses_ring), plan);
+    if (guard_of(round) != plan::precondition::none) {
+        object_to(why_dependent(round.conf, ring::picture_for_guards(input), loses_ring), plan);
     }
     if (input.wish.drops_ring()) {
         object_to(why_last_ring(round), plan);
@@ -87,7 +88,7 @@ void object_to_removal(plan_round& round) {
             exit_unsafe, "Pacemaker has agents of diskhb, but does not run here; start it first");
     }
     if (const auto& disk = input.cluster.quorum;
-        changes_mode(input) && disk && disk->volume_set && disk->volume_set->generation != 0) {
+        cli::changes_mode(input) && disk && disk->volume_set && disk->volume_set->generation != 0) {
         plan.obstacles.emplace_back(
             exit_unsafe,
             "the quorum volumes record a change in the present mode, and so refuse another; use "
@@ -98,7 +99,7 @@ void object_to_removal(plan_round& round) {
     }
 }
 
-setup_error problem_of(const plan_facts& input, const std::string& volume) {
+setup_error problem_of(const plan::plan_facts& input, const std::string& volume) {
     const auto found = input.volumes.problems.find(volume);
     return found != input.volumes.problems.end()
                ? found->second
@@ -114,8 +115,8 @@ void object_to_volumes(plan_round& round) {
     const auto& target = round.target;
     auto needed = input.wish.all_volumes();
     std::erase_if(needed, [&](const auto& each) { return !input.volumes.problems.contains(each); });
-    const auto of_quorum = target.quorum ? target.quorum->volumes : word_list();
-    word_list of_rings;
+    const auto of_quorum = target.quorum ? target.quorum->volumes : plan::word_list();
+    plan::word_list of_rings;
     for (const auto& ring : target.rings) {
         of_rings.push_back(ring.volume);
         // As after an interrupted replacement of this site's array.
@@ -135,22 +136,22 @@ void object_to_volumes(plan_round& round) {
     // The daemons would not start again with one that keeps the former name.
     for (const auto& [volume, problem] : input.volumes.problems) {
         if (!input.volumes.former.empty() && problem.exit_code() == exit_cluster &&
-            (is_among(of_rings, volume) || is_among(of_quorum, volume))) {
+            (plan::is_among(of_rings, volume) || plan::is_among(of_quorum, volume))) {
             needed.push_back(volume);
         }
     }
-    const auto need_one_of = [&](const word_list& volumes) {
+    const auto need_one_of = [&](const plan::word_list& volumes) {
         if (!volumes.empty() &&
             std::ranges::none_of(volumes, [&](const auto& each) { return round.can_use(each); })) {
             needed.push_back(volumes.front());
         }
     };
     need_one_of(of_rings);
-    need_one_of(of_rings.empty() || round.adds_device() ? of_quorum : word_list());
+    need_one_of(of_rings.empty() || round.adds_device() ? of_quorum : plan::word_list());
     for (const auto& volume : needed) {
         round.plan.obstacles.push_back(problem_of(input, volume));
     }
-    for (const auto& volume : needed.empty() ? of_rings : word_list()) {
+    for (const auto& volume : needed.empty() ? of_rings : plan::word_list()) {
         if (!round.can_use(volume)) {
             round.plan.notes.emplace_back(problem_of(input, volume).what());
         }
@@ -190,21 +191,22 @@ void object_to_additions(plan_round& round) {
         "--no-agents",
         plan);
     object_if(
-        needs_shim(round) && input.host.qdevice != qdevice_unit::shim, exit_failed,
-        fmt::format("pcs needs a substitute for the service corosync-qdevice: {}install the "
-                    "package diskhb-qdevice-shim on every node",
-                    input.host.qdevice == qdevice_unit::real ? "remove the real one, and " : ""),
+        needs_shim(round) && input.host.qdevice != health::qdevice_unit::shim, exit_failed,
+        fmt::format(
+            "pcs needs a substitute for the service corosync-qdevice: {}install the "
+            "package diskhb-qdevice-shim on every node",
+            input.host.qdevice == health::qdevice_unit::real ? "remove the real one, and " : ""),
         plan);
     object_if(input.host.is_in_maintenance || !input.cluster.in_maintenance.empty(), exit_unsafe,
               "a node is in maintenance; run diskhb maintenance off --all first", plan);
     // Only all nodes together can tell the sites apart.
     const bool seeks_sites = plan.places_nodes || (input.wish.has_sites() && !plan.format.empty());
     if (round.must_reload || round.restarts_rings() || seeks_sites ||
-        switches_service_rule(input)) {
-        object_to(missing_members(input.cluster), plan);
+        pacemaker::switches_service_rule(input)) {
+        object_to(health::missing_members(input.cluster), plan);
     }
     if (round.restarts_rings() || !round.former_rings.empty()) {
-        object_to(ring_need(picture_for_guards(input), true), plan);
+        object_to(health::ring_need(ring::picture_for_guards(input), true), plan);
     }
 }
 
@@ -216,9 +218,10 @@ void refuse_files(const plan_round& round) {
         return;
     }
     refuse_one_room(input, round.config);
-    auto refusals = refusals_of(round.config, host_with(input, round.conf));
+    auto refusals = status::refusals_of(round.config, cli::host_with(input, round.conf));
     if (refusals.empty() && round.adds_device()) {
-        for (const auto& each : check_quorum(planned_quorum(input, round.conf, round.config))) {
+        for (const auto& each :
+             cli::check_quorum(cli::planned_quorum(input, round.conf, round.config))) {
             if (each.how_bad <= finding::severity::unknown) {
                 refusals.push_back(each.line());
             }
@@ -229,7 +232,7 @@ void refuse_files(const plan_round& round) {
     }
 }
 
-bool is_heard_without_writing(const plan_facts& input) {
+bool is_heard_without_writing(const plan::plan_facts& input) {
     const auto own = input.cluster.local_node_id;
     const auto may_write = [](const auto& each) {
         return each.second.condition == health::ring_condition::working ||
@@ -248,9 +251,9 @@ void add_obstacles(plan_round& round) {
     round.way == direction::out ? object_to_removal(round) : object_to_additions(round);
 }
 
-std::string why_dependent(const corosync::corosync_conf& conf, const cluster_picture& cluster,
-                          bool has_ring) {
-    if (auto missing = missing_members(cluster); !missing.empty() || !cluster.votes) {
+std::string why_dependent(const corosync::corosync_conf& conf,
+                          const health::cluster_picture& cluster, bool has_ring) {
+    if (auto missing = health::missing_members(cluster); !missing.empty() || !cluster.votes) {
         return missing;
     }
     unsigned votes = 0;
@@ -274,7 +277,7 @@ std::string why_dependent(const corosync::corosync_conf& conf, const cluster_pic
             "expected votes first",
             votes, needed);
     }
-    return has_ring ? ring_need(cluster, true) : "";
+    return has_ring ? health::ring_need(cluster, true) : "";
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

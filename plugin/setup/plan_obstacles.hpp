@@ -4,7 +4,7 @@
 
 #include "plugin/setup/plan_round.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 
 // Throws setup_error if the planned files would not work, whatever the state of the cluster.
 void refuse_files(const plan_round& round);
@@ -13,6 +13,6 @@ void refuse_files(const plan_round& round);
 void add_obstacles(plan_round& round);
 
 // Whether other nodes hear this one over a volume, although its own diskhbd does not write.
-bool is_heard_without_writing(const plan_facts& input);
+bool is_heard_without_writing(const plan::plan_facts& input);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

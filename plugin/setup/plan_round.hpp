@@ -5,20 +5,20 @@
 
 #include "plugin/setup/setup_plan.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 
 enum class direction { out, in };
 
 struct plan_round {
-    const plan_facts& input;
+    const plan::plan_facts& input;
     direction way = direction::in;
     health::layout target;  // what the node has when the round ends
     health::gap_list gaps;  // between that and now
-    setup_plan plan{};
+    plan::setup_plan plan{};
     std::vector<unsigned> former_rings{};  // their links leave corosync.conf
 
     // The files afterwards.
-    host_config config{};
+    cli::host_config config{};
     corosync::corosync_conf conf{};
     bool changes_values = false;  // of corosync.conf, before the nodes have agreed
     bool must_reload = false;
@@ -40,4 +40,4 @@ struct plan_round {
 // Throws setup_error(exit_config) if no node could restore the timers.
 void describe_round(plan_round& round);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

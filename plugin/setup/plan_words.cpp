@@ -19,7 +19,7 @@
 #include "plugin/status/findings/watchdog_check.hpp"
 #include "plugin/traffic/relay/setup/relay_plan.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 namespace {
 
 // Up to this size, any usual SAN carries a spare ring.
@@ -27,7 +27,7 @@ constexpr std::size_t small_cluster_nodes = 8;
 
 ringd::daemon_config planned_daemon(const plan_round& round) {
     return ringd::config_in(round.config.root, round.config.path,
-                            host_with(round.input, round.conf));
+                            cli::host_with(round.input, round.conf));
 }
 
 void add_price(plan_round& round) {
@@ -55,9 +55,10 @@ void add_price(plan_round& round) {
     }
     if (round.adds_device()) {
         std::ranges::move(
-            quorum_price(input.conf, planned_quorum(input, round.conf, round.config).config),
+            cli::quorum_price(input.conf,
+                              cli::planned_quorum(input, round.conf, round.config).config),
             std::back_inserter(plan.price));
-    } else if (suits_tie_breaker(round.conf)) {
+    } else if (cli::suits_tie_breaker(round.conf)) {
         plan.price.emplace_back(
             "Quorum stays as it is. With --quorum=tie-breaker, half of the nodes could go on "
             "too.");
@@ -67,7 +68,7 @@ void add_price(plan_round& round) {
     }
     const auto daemon = planned_daemon(round);
     const bool has_peers = !daemon.peers.ring.empty();
-    word_list ports(rings.size());
+    plan::word_list ports(rings.size());
     std::ranges::transform(rings, ports.begin(), [&](const health::ring_layout& ring) {
         return fmt::format("UDP {} on {}", round.conf.links[ring.link].port, ring.interface);
     });
@@ -92,8 +93,10 @@ void add_price(plan_round& round) {
 void add_ring_notes(plan_round& round) {
     const auto& input = round.input;
     auto& plan = round.plan;
-    auto found = slow_links(round.conf, round.config.links(), round.config.avoids_faulty_network());
-    if (const auto place = quorum_in_one_room(round.config); place && round.target.has_device) {
+    auto found =
+        cli::slow_links(round.conf, round.config.links(), round.config.avoids_faulty_network());
+    if (const auto place = cli::quorum_in_one_room(round.config);
+        place && round.target.has_device) {
         found.push_back(*place);
     }
     std::ranges::transform(found, std::back_inserter(plan.notes), &finding::line);
@@ -131,7 +134,7 @@ void add_ring_notes(plan_round& round) {
 // HA guests may come at any time, so the set-up never raises the timers that far on Proxmox VE.
 void heed_watchdog(plan_round& round) {
     const auto planned_ms = corosync::stop_ms_of(round.conf.totem);
-    const auto found = health::check_watchdog(planned_ms, false);
+    const auto found = status::check_watchdog(planned_ms, false);
     if (!round.input.master || !found) {
         return;
     }
@@ -167,7 +170,7 @@ void add_removal_notes(plan_round& round) {
     const auto& input = round.input;
     auto& plan = round.plan;
     const auto& rings = input.config.rings;
-    for (const auto& ring : input.wish.drops_ring() ? rings : std::vector<configured_ring>()) {
+    for (const auto& ring : input.wish.drops_ring() ? rings : std::vector<cli::configured_ring>()) {
         if (ring.has_peers && round.target.ring(ring.link) == nullptr) {
             plan.notes.push_back(fmt::format("a firewall must now treat {}r as it did {}r",
                                              round.target.rings.front().interface, ring.interface));
@@ -183,7 +186,7 @@ void add_removal_notes(plan_round& round) {
         }
         plan.notes.push_back(text + "; the timers stay, unless another node has one");
     }
-    if (const auto pair = health::pair_warning(round.conf);
+    if (const auto pair = pacemaker::pair_warning(round.conf);
         pair && round.removes_device() && !round.target.quorum) {
         plan.notes.push_back(pair->line());
     }
@@ -197,9 +200,9 @@ void describe_round(plan_round& round) {
         return;
     }
     add_price(round);
-    volume::describe_placements(round);
+    describe_placements(round);
     if (round.target.has_relay) {
-        describe_relay(round.input, round.plan);
+        traffic::describe_relay(round.input, round.plan);
     }
     if (!round.target.rings.empty()) {
         const auto daemon = planned_daemon(round);
@@ -208,8 +211,8 @@ void describe_round(plan_round& round) {
         describe_managers(round.input.host.managers, round.plan);
         heed_watchdog(round);
         refuse_later_failover(round);
-        describe_services(round.input, daemon.paths.rules, round.plan);
+        pacemaker::describe_services(round.input, daemon.paths.rules, round.plan);
     }
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

@@ -9,7 +9,7 @@
 #include "plugin/setup/growth.hpp"
 #include "plugin/status/findings/setup_check.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 namespace {
 
 // A volume that cannot be measured yet counts as fast.
@@ -28,21 +28,21 @@ std::string with_link(const plan_round& round, const std::string& text, unsigned
     }
     const auto& conf = so_far.conf;
     const auto times = so_far.volumes.measured.value_or(unmeasured);
-    conf_change change{link,
-                       ring_addresses(so_far, link),
-                       config.links(),
-                       corosync::needed_timers(conf, times),
-                       {}};
+    cli::conf_change change{link,
+                            ring::ring_addresses(so_far, link),
+                            config.links(),
+                            corosync::needed_timers(conf, times),
+                            {}};
     if (why_timers_change(round).empty()) {
         change.timers = corosync::ring_timers();
-        return edited(text, conf, change);
+        return cli::edited(text, conf, change);
     }
-    const auto draft = corosync::parse_corosync_conf(edited(text, conf, change), conf.path);
+    const auto draft = corosync::parse_corosync_conf(cli::edited(text, conf, change), conf.path);
     // A network that keeps timers of its own may need a longer token for the switch.
-    if (!slow_links(draft, config.links(), config.avoids_faulty_network()).empty()) {
+    if (!cli::slow_links(draft, config.links(), config.avoids_faulty_network()).empty()) {
         change.timers = corosync::advise_timers(times, static_cast<unsigned>(conf.nodes.size()));
     }
-    return edited(text, conf, change);
+    return cli::edited(text, conf, change);
 }
 
 std::string with_missing(const plan_round& round) {
@@ -56,7 +56,7 @@ std::string with_missing(const plan_round& round) {
     }
     auto text = input.conf_text;
     if (!round.former_rings.empty()) {
-        text = undone(text, input.conf, round.former_rings, false, {text, text});
+        text = cli::undone(text, input.conf, round.former_rings, false, {text, text});
     }
     for (const unsigned link : round.gaps.links(health::gap_kind::link_unwritten)) {
         text = with_link(round, text, link);
@@ -64,7 +64,7 @@ std::string with_missing(const plan_round& round) {
     if (!round.adds_link() && !round.target.rings.empty()) {
         text = with_fit_networks(input, text, round.config);
     }
-    return round.adds_device() ? with_device(input, text, round.config) : text;
+    return round.adds_device() ? cli::with_device(input, text, round.config) : text;
 }
 
 // Without a record, the timers stay.
@@ -82,20 +82,20 @@ std::string without_surplus(const plan_round& round) {
                         conf.path));
     }
     if (!has_device &&
-        std::ranges::none_of(links, [&](unsigned link) { return is_used(conf, link); })) {
+        std::ranges::none_of(links, [&](unsigned link) { return ring::is_used(conf, link); })) {
         return input.conf_text;
     }
-    const conf_record unchanged{input.conf_text, input.conf_text};
+    const cli::conf_record unchanged{input.conf_text, input.conf_text};
     const auto record = input.wish.keep_timers || input.wish.drops_ring()
                             ? unchanged
                             : input.record.value_or(unchanged);
-    auto text = input.wish.remove ? undone(input.conf_text, conf, links, has_device, record)
-                                  : without_device(input.conf_text, conf, record);
+    auto text = input.wish.remove ? cli::undone(input.conf_text, conf, links, has_device, record)
+                                  : cli::without_device(input.conf_text, conf, record);
     // Without the device, pcs would have set this when the third node left.
     const bool is_pair = has_device && conf.nodes.size() == 2 &&
                          input.host.programs.contains("pcs") &&
                          corosync::parse_corosync_conf(record.before, conf.path).nodes.size() > 2;
-    return is_pair ? with_value(text, conf.path, "quorum.two_node", "1") : text;
+    return is_pair ? cli::with_value(text, conf.path, "quorum.two_node", "1") : text;
 }
 
 }  // namespace
@@ -109,10 +109,11 @@ std::string why_timers_change(const plan_round& round) {
         return "the volume was slow in each of three measurements";
     }
     const auto& config = round.config;
-    if (!limits_of(round.input.conf, config.links(), config.avoids_faulty_network()).has_copies) {
+    if (!cli::limits_of(round.input.conf, config.links(), config.avoids_faulty_network())
+             .has_copies) {
         return "lost packets will not be duplicated to the ring, so knet must notice a cut in time";
     }
     return {};
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

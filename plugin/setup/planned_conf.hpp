@@ -4,7 +4,7 @@
 
 #include "plugin/setup/plan_round.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 
 // Needs `round.config`. Throws setup_error.
 std::string planned_conf(const plan_round& round);
@@ -12,4 +12,4 @@ std::string planned_conf(const plan_round& round);
 // Empty if the owner's timers stay when a ring is added.
 std::string why_timers_change(const plan_round& round);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

@@ -25,7 +25,7 @@
 #include "plugin/text/waiting.hpp"
 #include "plugin/volume/tools/key_maker.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 namespace {
 
 using namespace std::chrono_literals;
@@ -35,20 +35,20 @@ constexpr auto command_timeout = 300s;
 constexpr auto state_timeout = 90s;         // longer than `take`, for which a first vote may wait
 constexpr std::size_t networks_max = 4000;  // that fit one message
 
-bool is_done_by_another(const setup_action& action) {
+bool is_done_by_another(const plan::setup_action& action) {
     return !action.is_done_if.empty() &&
            daemon::run_one({action.is_done_if}, command_timeout).problem.empty();
 }
 
-void perform(const std::vector<setup_action>& actions) {
+void perform(const std::vector<plan::setup_action>& actions) {
     for (const auto& action : actions) {
         if (!action.authkey.empty()) {
-            make_key_file(action.file, action.authkey);
+            volume::make_key_file(action.file, action.authkey);
         } else if (action.is_key) {
-            write_key_file(action.file, action.content);
+            volume::write_key_file(action.file, action.content);
         } else if (!action.file.empty()) {
-            make_folder(std::filesystem::path(action.file).parent_path());
-            replace_file(action.file, action.content);
+            cli::make_folder(std::filesystem::path(action.file).parent_path());
+            cli::replace_file(action.file, action.content);
         }
         if (action.command.empty()) {
             continue;
@@ -66,7 +66,7 @@ void perform(const std::vector<setup_action>& actions) {
 }
 
 // After a failure, whose error says more.
-void try_all(const std::vector<setup_action>& actions) {
+void try_all(const std::vector<plan::setup_action>& actions) {
     for (auto action : actions) {
         action.may_fail = true;
         perform({action});
@@ -74,7 +74,7 @@ void try_all(const std::vector<setup_action>& actions) {
 }
 
 // Two sites may have a command each, with other paths.
-std::uint32_t paths_digest_of(const setup_wish& wish) {
+std::uint32_t paths_digest_of(const plan::setup_wish& wish) {
     if (!wish.is_sent_by_ssh || wish.has_sites()) {
         return 0;
     }
@@ -84,7 +84,7 @@ std::uint32_t paths_digest_of(const setup_wish& wish) {
 
 class setup_job {
   public:
-    setup_job(plan_facts input, const job_report& report)
+    setup_job(plan::plan_facts input, const job_report& report)
         : input_(std::move(input)),
           plan_(plan_for(input_)),
           report_(report),
@@ -127,11 +127,11 @@ class setup_job {
     bool meet(bool must) {
         const auto began = std::chrono::steady_clock::now();
         return team_.meet(plan_.request, must, [&](const team::requests& waiting) {
-            if (interrupted || std::chrono::steady_clock::now() - began > meeting_timeout) {
+            if (cli::interrupted || std::chrono::steady_clock::now() - began > meeting_timeout) {
                 throw setup_error(exit_failed,
                                   "the wait for the other nodes has ended; nothing was changed");
             }
-            word_list missing;
+            plan::word_list missing;
             for (const auto& [node_id, name] : names_) {
                 if (const auto found = waiting.find(node_id); found == waiting.end()) {
                     missing.push_back(name);
@@ -152,7 +152,7 @@ class setup_job {
     messages step(const std::function<void(team_message&)>& work) {
         team_message own;
         try {
-            if (interrupted) {
+            if (cli::interrupted) {
                 throw setup_error(exit_failed, "interrupted");
             }
             work(own);
@@ -206,7 +206,8 @@ class setup_job {
             tell_volumes(own);
             tell_former(own);
             own.key_id = input_.seal.key_id;
-            own.drawn_key = input_.seal.draws_key && !plan_.format.empty() ? random_key() : "";
+            own.drawn_key =
+                input_.seal.draws_key && !plan_.format.empty() ? volume::random_key() : "";
             std::ranges::transform(input_.host.networks, std::back_inserter(own.networks),
                                    [](const auto& each) { return net::to_string(each); });
             own.networks.resize(std::min(own.networks.size(), networks_max));
@@ -250,7 +251,7 @@ class setup_job {
     }
 
     void tell_former(team_message& own) const {
-        own.former_rings = former_rings_here(input_);
+        own.former_rings = ring::former_rings_here(input_);
         own.has_former_name = !input_.volumes.former.empty();
     }
 
@@ -260,7 +261,7 @@ class setup_job {
         for (const auto& text : message.networks) {
             input_.others.networks.push_back(net::parse_ip_prefix(text).value_or(net::ip_prefix()));
         }
-        for (const unsigned link : former_rings_here(input_)) {
+        for (const unsigned link : ring::former_rings_here(input_)) {
             if (std::ranges::count(message.former_rings, link) == 0) {
                 input_.others.kept_links.insert(link);
             }
@@ -271,7 +272,8 @@ class setup_job {
         step([&](team_message&) {
             refuse_differences(checked);
             for (const auto& [node_id, message] : checked) {
-                for (const auto& volume : finds_sites() ? word_list() : input_.volumes.former) {
+                for (const auto& volume :
+                     finds_sites() ? plan::word_list() : input_.volumes.former) {
                     refuse_other_volume_if(
                         !message.has_former_name || !uuid_in(message, volume).empty(), volume);
                 }
@@ -322,7 +324,7 @@ class setup_job {
     }
 
     // In the order that version 0.6.0 expects.
-    word_list told_volumes() const {
+    plan::word_list told_volumes() const {
         auto all = input_.wish.all_volumes();
         all.insert(all.begin(), input_.wish.volumes.empty() ? 1 : 0, input_.leading_volume());
         return all;
@@ -353,9 +355,9 @@ class setup_job {
         return index < message.uuids.size() ? message.uuids[index] : "";
     }
 
-    std::vector<site_view> site_views(const messages& all) const {
+    std::vector<sites::site_view> site_views(const messages& all) const {
         const auto& wish = input_.wish;
-        std::vector<site_view> views;
+        std::vector<sites::site_view> views;
         for (const auto& [node_id, message] : all) {
             views.push_back(
                 {node_id, names_.at(node_id), message.volume_uuid, uuid_in(message, wish.receive),
@@ -377,7 +379,7 @@ class setup_job {
                                           "same LUN, and copy {} to all nodes or delete it on all",
                                           names_.at(other->first), input_.config.key.file));
         }
-        write_key_file(input_.config.key.file, all.begin()->second.drawn_key);
+        volume::write_key_file(input_.config.key.file, all.begin()->second.drawn_key);
     }
 
     bool finds_sites() const { return input_.wish.has_sites() && output_.needs_all; }
@@ -386,21 +388,21 @@ class setup_job {
     void format_volumes(messages seen) {
         const auto what = format_text(input_, plan_);
         for (int round = 0; round < (finds_sites() ? 2 : 1); ++round) {
-            const auto views = finds_sites() ? site_views(seen) : std::vector<site_view>();
-            const auto next = std::ranges::find_if(views, &site_view::must_format);
+            const auto views = finds_sites() ? site_views(seen) : std::vector<sites::site_view>();
+            const auto next = std::ranges::find_if(views, &sites::site_view::must_format);
             const auto actor = next == views.end() ? leader_ : next->node_id;
             record(views.empty()
                        ? what
                        : "format the empty volumes that " + names_.at(actor) + " writes to",
                    step([&](team_message& own) {
                        refuse_differences(seen);
-                       refuse_misfit(views);
+                       sites::refuse_misfit(views);
                        if (!plan_.format.empty()) {
                            compare_rings(seen);
                            keep_drawn_key(seen);
                        }
                        own.has_acted = !plan_.format.empty() && own_id_ == actor;
-                       perform(own.has_acted ? plan_.format : std::vector<setup_action>());
+                       perform(own.has_acted ? plan_.format : std::vector<plan::setup_action>());
                    }));
             if (finds_sites()) {
                 seen = step([&](team_message& own) { look_for_copy(round == 0, views, own); });
@@ -408,20 +410,22 @@ class setup_job {
         }
     }
 
-    void look_for_copy(bool is_first_site, const std::vector<site_view>& views, team_message& own) {
+    void look_for_copy(bool is_first_site, const std::vector<sites::site_view>& views,
+                       team_message& own) {
         const auto& wish = input_.wish;
         const auto before = input_.volumes.uuid_of(wish.receive);
         // The other site's array was replaced, and this is still the copy of the former one.
         const bool is_old =
-            !before.empty() && std::ranges::count(views, before, &site_view::send) == 0;
-        wait_while(wish.has_target() ? 0s : state_timeout, false, [&] {
+            !before.empty() && std::ranges::count(views, before, &sites::site_view::send) == 0;
+        cli::wait_while(wish.has_target() ? 0s : state_timeout, false, [&] {
             survey_volumes(input_);
             const auto now = input_.volumes.uuid_of(wish.receive);
             const bool has_come =
                 is_old ? !now.empty() && now != before
                        : !now.empty() ||
                              (is_first_site && input_.volumes.uuids.contains(wish.volumes.front()));
-            return std::string(has_come || interrupted ? "" : "the arrays have not copied yet");
+            return std::string(has_come || cli::interrupted ? ""
+                                                            : "the arrays have not copied yet");
         });
         plan_again();
         tell_volumes(own);
@@ -454,7 +458,7 @@ class setup_job {
         const auto& rings = plan_.wanted.rings;
         for (const auto& volume : rings.empty() ? told_volumes() : input_.wish.own_volumes()) {
             const bool is_of_site = std::ranges::any_of(rings, [&](const auto& ring) {
-                return !ring.received.empty() && is_among({ring.volume}, volume);
+                return !ring.received.empty() && plan::is_among({ring.volume}, volume);
             });
             refuse_other_volume_if(
                 !is_of_site && uuid_in(best, volume) != input_.volumes.uuid_of(volume), volume);
@@ -467,7 +471,7 @@ class setup_job {
                            return each.second.volume_uuid;
                        })->first;
         if (finds_sites()) {
-            input_.others.site = site_of(site_views(offers), send);
+            input_.others.site = sites::site_of(site_views(offers), send);
             return;
         }
         const auto& rings = plan_.wanted.rings;
@@ -480,8 +484,9 @@ class setup_job {
         for (const auto& [node_id, message] : offers) {
             sends[node_id] = uuid_on(message, ring->link);
         }
-        input_.others.site = site_by_send_volumes(sends, input_.volumes.uuid_of(ring->volume),
-                                                  input_.volumes.uuid_of(ring->received.front()));
+        input_.others.site =
+            sites::site_by_send_volumes(sends, input_.volumes.uuid_of(ring->volume),
+                                        input_.volumes.uuid_of(ring->received.front()));
         if (input_.others.site.empty() && plan_.places_nodes) {
             throw setup_error(
                 exit_volume,
@@ -531,7 +536,7 @@ class setup_job {
 
     void test_conf() const {
         if (const auto why =
-                plan_.new_conf == input_.conf_text ? "" : refusal_of_corosync(plan_.new_conf);
+                plan_.new_conf == input_.conf_text ? "" : cli::refusal_of_corosync(plan_.new_conf);
             !why.empty()) {
             throw setup_error(exit_config,
                               fmt::format("{}: not changed, because Corosync rejects the new "
@@ -549,12 +554,13 @@ class setup_job {
                     return;
                 }
                 may_undo_ = may_undo_ && !each.is_commit;
-                record(each.what, step([&](team_message& own) {
-                           own.has_acted = !each.actions.empty() &&
-                                           (!each.is_for_one ||
-                                            own_id_ == (each.is_for_site ? site_leader_ : leader_));
-                           perform(own.has_acted ? each.actions : std::vector<setup_action>());
-                       }));
+                record(
+                    each.what, step([&](team_message& own) {
+                        own.has_acted = !each.actions.empty() &&
+                                        (!each.is_for_one ||
+                                         own_id_ == (each.is_for_site ? site_leader_ : leader_));
+                        perform(own.has_acted ? each.actions : std::vector<plan::setup_action>());
+                    }));
             } catch (const team_broken&) {
                 throw;
             } catch (const setup_error& problem) {
@@ -571,7 +577,8 @@ class setup_job {
     std::string why_not_ready() {
         survey_running(input_);
         if (const auto found =
-                faults_of(input_.cluster).select({fault_kind::blind, fault_kind::unheard});
+                health::faults_of(input_.cluster)
+                    .select({health::fault_kind::blind, health::fault_kind::unheard});
             !found.empty()) {
             return found.front().text(names_);
         }
@@ -591,8 +598,9 @@ class setup_job {
     // Alone, this node does not wait for nodes that have not begun.
     std::string why_not_protecting() {
         survey_running(input_);
-        using enum fault_kind;
-        const auto faults = input_.cluster.silence ? fault_list() : faults_of(input_.cluster);
+        using enum health::fault_kind;
+        const auto faults =
+            input_.cluster.silence ? health::fault_list() : health::faults_of(input_.cluster);
         output_.waiting_for.clear();
         for (const auto& [node_id, name] : names_) {
             const bool has_not_begun =
@@ -612,55 +620,55 @@ class setup_job {
         return output_.waiting_for.empty() ? why : "";
     }
 
-    std::string why_unmet(precondition needed) {
-        if (needed == precondition::ready) {
+    std::string why_unmet(plan::precondition needed) {
+        if (needed == plan::precondition::ready) {
             return why_not_ready();
         }
-        if (needed == precondition::protecting) {
+        if (needed == plan::precondition::protecting) {
             return why_not_protecting();
         }
         survey_running(input_);
-        if (needed == precondition::voting) {
+        if (needed == plan::precondition::voting) {
             return why_not_voting();
         }
-        if (needed == precondition::released) {
+        if (needed == plan::precondition::released) {
             return is_released(input_) ? ""
                                        : "Corosync has not confirmed the removal; look for a "
                                          "failed reload in its log";
         }
         // The second round may restart diskhbd, and then needs the views of all nodes.
         if (plan_.next) {
-            ask_others(input_.cluster, input_.config, input_.wish.socket);
+            status::ask_others(input_.cluster, input_.config, input_.wish.socket);
         }
         const auto now = plan_for(input_);
         return now.obstacles.empty() ? "" : now.obstacles.front().what();
     }
 
-    void await(precondition needed) {
-        if (needed == precondition::none) {
+    void await(plan::precondition needed) {
+        if (needed == plan::precondition::none) {
             return;
         }
         const bool removes = input_.wish.remove || plan_.next;
         if (!removes) {
             input_.conf = corosync::parse_corosync_conf(plan_.new_conf, input_.conf.path);
-            input_.config = parse_host_config(plan_.new_config, input_.config.path);
+            input_.config = cli::parse_host_config(plan_.new_config, input_.config.path);
             // Time for a new diskhbd to hear the others.
             if (output_.changed && !output_.needs_all) {
                 std::this_thread::sleep_for(2s);
             }
         }
-        const auto timeout = needed == precondition::independent ? 0s
-                             : needed == precondition::released  ? 10s
-                                                                 : state_timeout;
-        const auto why =
-            wait_while(timeout, false, [&] { return interrupted ? "" : why_unmet(needed); });
+        const auto timeout = needed == plan::precondition::independent ? 0s
+                             : needed == plan::precondition::released  ? 10s
+                                                                       : state_timeout;
+        const auto why = cli::wait_while(timeout, false,
+                                         [&] { return cli::interrupted ? "" : why_unmet(needed); });
         if (!why.empty()) {
             throw setup_error(removes ? exit_unsafe : exit_failed, why);
         }
     }
 
-    plan_facts input_;
-    setup_plan plan_;
+    plan::plan_facts input_;
+    plan::setup_plan plan_;
     const job_report& report_;
     const std::uint32_t own_id_;
     std::uint32_t leader_;  // acts in the steps that one node takes for all
@@ -673,8 +681,8 @@ class setup_job {
 
 }  // namespace
 
-void run_job(plan_facts input, bool together, const job_report& report) {
+void run_job(plan::plan_facts input, bool together, const job_report& report) {
     setup_job(std::move(input), report).run(together);
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

@@ -8,7 +8,7 @@
 #include "plugin/control/setup_output.hpp"
 #include "plugin/setup/setup_plan.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 
 // Gets the state after each change. The last one is "done" or "failed", or "waiting" if this node
 // has done its part and other nodes have not.
@@ -17,7 +17,7 @@ using job_report = std::function<void(const control::setup_output&)>;
 // `input`: the facts from which the plan had no obstacle. `together`: waits for the other nodes
 // even if this node's plan does not need them. A signal (interrupt.hpp) ends the job before its
 // next step.
-void run_job(plan_facts input, bool together, const job_report& report);
+void run_job(plan::plan_facts input, bool together, const job_report& report);
 
 // The set-up runs in a process of its own, which outlives the command and its terminal: it may wait
 // for the other nodes, and must not end in the middle of a step. One runs on a node at a time.
@@ -29,4 +29,4 @@ control::setup_output follow_job(const std::string& request,
                                  const std::function<void(const job_report&)>& job,
                                  const job_report& report);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

@@ -4,17 +4,17 @@
 #include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/volume/findings/placement_check.hpp"
 
-namespace diskhb::volume {
+namespace diskhb::setup {
 namespace {
 
 // A repair names no mode, and must still bring back a quorum disk that the cluster has.
-void refuse_new_quorum_disk(const std::string& path, const placement& place,
-                            cli::plan_round& round) {
+void refuse_new_quorum_disk(const std::string& path, const volume::placement& place,
+                            plan_round& round) {
     if (round.input.wish.quorum_mode.empty() || !round.adds_device()) {
         return;
     }
     const auto how = cli::planned_quorum(round.input, round.conf, round.config).config.how;
-    if (const auto obstacle = quorum_obstacle_in(
+    if (const auto obstacle = volume::quorum_obstacle_in(
             path, place, quorumd::majority_needs_device(how, round.conf.nodes.size()))) {
         round.plan.obstacles.emplace_back(exit_unsafe, obstacle->line());
     }
@@ -22,21 +22,21 @@ void refuse_new_quorum_disk(const std::string& path, const placement& place,
 
 }  // namespace
 
-void rule_out_unsafe(cli::surveyed_volumes& volumes) {
+void rule_out_unsafe(plan::surveyed_volumes& volumes) {
     for (const auto& [path, place] : volumes.placements) {
         const bool is_formatted =
             volumes.uuids.contains(path) || std::ranges::count(volumes.former, path) != 0;
-        if (const auto obstacle = obstacle_in(place); obstacle && !is_formatted) {
+        if (const auto obstacle = volume::obstacle_in(place); obstacle && !is_formatted) {
             volumes.problems.try_emplace(path, exit_volume, path + ": " + obstacle->line());
         }
     }
 }
 
-void describe_placements(cli::plan_round& round) {
+void describe_placements(plan_round& round) {
     const auto& volumes = round.input.volumes;
     const auto& target = round.target;
     for (const auto& [path, place] : volumes.placements) {
-        const bool is_of_quorum = target.quorum && cli::is_among(target.quorum->volumes, path);
+        const bool is_of_quorum = target.quorum && plan::is_among(target.quorum->volumes, path);
         const bool is_of_ring =
             std::ranges::count(target.rings, path, &health::ring_layout::volume) != 0;
         if (volumes.problems.contains(path) || (!is_of_quorum && !is_of_ring)) {
@@ -45,10 +45,10 @@ void describe_placements(cli::plan_round& round) {
         if (is_of_quorum) {
             refuse_new_quorum_disk(path, place, round);
         }
-        for (const auto& each : placement_warnings(path, place, is_of_quorum)) {
+        for (const auto& each : volume::placement_warnings(path, place, is_of_quorum)) {
             round.plan.notes.push_back(each.line());
         }
     }
 }
 
-}  // namespace diskhb::volume
+}  // namespace diskhb::setup

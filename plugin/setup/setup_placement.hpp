@@ -4,12 +4,12 @@
 
 #include "plugin/setup/plan_round.hpp"
 
-namespace diskhb::volume {
+namespace diskhb::setup {
 
 // Gives a problem to each empty volume in an unsafe place. One that is formatted may be in use, so
 // the set-up must still repair its cluster, and add nodes to it.
-void rule_out_unsafe(cli::surveyed_volumes& volumes);
+void rule_out_unsafe(plan::surveyed_volumes& volumes);
 
-void describe_placements(cli::plan_round& round);
+void describe_placements(plan_round& round);
 
-}  // namespace diskhb::volume
+}  // namespace diskhb::setup

@@ -16,7 +16,7 @@
 #include "plugin/setup/setup_steps.hpp"
 #include "plugin/setup/wanted_layout.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 namespace {
 
 using health::gap_kind;
@@ -62,8 +62,9 @@ bool needs_all(const plan_round& round) {
     }
     // The nodes must prove that they see the same volumes, before one of them restarts on these.
     return round.way == direction::in &&
-           (round.changes_rings() || plan.places_nodes || deletes_former_rules(input) ||
-            round.target.has_relay != input.config.has_relay() || switches_service_rule(input) ||
+           (round.changes_rings() || plan.places_nodes || pacemaker::deletes_former_rules(input) ||
+            round.target.has_relay != input.config.has_relay() ||
+            pacemaker::switches_service_rule(input) ||
             (input.wish.all_volumes().size() > 1 &&
              (!plan.format.empty() || !input.is_in_config(plan.new_config))));
 }
@@ -79,9 +80,9 @@ std::string request_of(const plan_round& round) {
     auto request =
         fmt::format("--interface {} --link {}{}{}{}{}",
                     ring != nullptr ? ring->interface : wish.interface, round.plan.link,
-                    !target.has_device                       ? ""
-                    : mode_in(round.config) == "tie-breaker" ? " --quorum=tie-breaker"
-                                                             : " --quorum",
+                    !target.has_device                            ? ""
+                    : cli::mode_in(round.config) == "tie-breaker" ? " --quorum=tie-breaker"
+                                                                  : " --quorum",
                     wish.without_peers ? " --no-peers" : "",
                     wish.without_agents ? " --no-agents" : "", target.has_relay ? " --relay" : "");
     request += wish.asks_to_close ? " --no-standby" : "";
@@ -94,7 +95,7 @@ std::string request_of(const plan_round& round) {
 // A file that an earlier run has written wins, since daemons may run with it.
 std::vector<std::uint64_t> rank_of(const plan_round& round) {
     const auto& input = round.input;
-    const auto version = version_of(round.conf);
+    const auto version = cli::version_of(round.conf);
     if (round.way == direction::in) {
         return {!round.adds_link(), !round.adds_device(), !input.wish.network.empty(), version,
                 round.conf.totem.token_ms};
@@ -110,21 +111,22 @@ std::vector<std::uint64_t> rank_of(const plan_round& round) {
 bool do_sites_miss_each_other(const plan_round& round) {
     const auto& input = round.input;
     return input.wish.is_repair() && round.gaps.all.empty() &&
-           missing_members(input.cluster).empty() &&
-           !faults_of(input.cluster).select({fault_kind::unheard}).empty();
+           health::missing_members(input.cluster).empty() &&
+           !health::faults_of(input.cluster).select({health::fault_kind::unheard}).empty();
 }
 
 // Writes down the files that the node has when the round ends.
-plan_round begin_round(const plan_facts& input, direction way, const health::layout& wanted) {
+plan_round begin_round(const plan::plan_facts& input, direction way, const health::layout& wanted) {
     plan_round round{input, way, way == direction::out ? kept_layout(input) : wanted, {}};
     round.gaps = health::compare(round.target, present_state(input), device::is_same_place);
     if (input.has_cluster && (way == direction::in || input.wish.remove)) {
-        round.former_rings = former_rings(input);
+        round.former_rings = ring::former_rings(input);
     }
     auto& plan = round.plan;
     plan.wanted = wanted;
-    plan.link =
-        input.wish.remove || wanted.rings.empty() ? 0 : leading_ring(input, wanted.rings).link;
+    plan.link = input.wish.remove || wanted.rings.empty()
+                    ? 0
+                    : ring::leading_ring(input, wanted.rings).link;
     const bool has_sites =
         std::ranges::any_of(wanted.rings, [](const auto& ring) { return ring.sites.has_value(); });
     plan.places_nodes =
@@ -136,12 +138,12 @@ plan_round begin_round(const plan_facts& input, direction way, const health::lay
     }
     plan.format = format_actions(input);
     for (const auto& ring : input.config.rings) {
-        refuse_network(input, ring.link, ring.interface);
+        ring::refuse_network(input, ring.link, ring.interface);
     }
     plan.new_config = planned_config(input, round.target);
     round.config = plan.new_config == input.config.text
                        ? input.config
-                       : parse_host_config(plan.new_config, input.config.path);
+                       : cli::parse_host_config(plan.new_config, input.config.path);
     if (input.has_cluster) {
         const auto text = planned_conf(round);
         round.changes_values = text != input.conf_text;
@@ -152,7 +154,7 @@ plan_round begin_round(const plan_facts& input, direction way, const health::lay
     return round;
 }
 
-setup_plan finish_round(plan_round round) {
+plan::setup_plan finish_round(plan_round round) {
     auto& plan = round.plan;
     plan.needs_all = needs_all(round);
     plan.request = plan.next ? plan.next->request : request_of(round);
@@ -166,9 +168,9 @@ setup_plan finish_round(plan_round round) {
 }
 
 // The facts when the device is out.
-plan_facts after_round(const plan_round& round) {
+plan::plan_facts after_round(const plan_round& round) {
     auto input = round.input;
-    input.wish.with_quorum = wants_device(input);
+    input.wish.with_quorum = cli::wants_device(input);
     input.planned_text = !input.wish.with_quorum       ? ""
                          : input.conf.has_our_device() ? input.conf_text
                                                        : input.planned_text;
@@ -183,7 +185,7 @@ plan_facts after_round(const plan_round& round) {
     return input;
 }
 
-setup_plan plan_rounds(const plan_facts& input) {
+plan::setup_plan plan_rounds(const plan::plan_facts& input) {
     const auto wanted = wanted_layout(input);
     const auto gaps = health::compare(wanted, present_state(input), device::is_same_place);
     const bool has_surplus = input.wish.remove || gaps.has(gap_kind::device_surplus) ||
@@ -193,7 +195,7 @@ setup_plan plan_rounds(const plan_facts& input) {
         // What would be refused in the second round is refused now.
         const auto then = after_round(round);
         auto& plan = round.plan;
-        plan.next = std::make_shared<setup_plan>(
+        plan.next = std::make_shared<plan::setup_plan>(
             finish_round(begin_round(then, direction::in, wanted_layout(then))));
         plan.price = plan.next->price;
         plan.obstacles = plan.next->obstacles;
@@ -204,8 +206,8 @@ setup_plan plan_rounds(const plan_facts& input) {
 }  // namespace
 
 bool plan_round::can_use(const std::string& volume) const {
-    return target.uuids.contains(volume) ||
-           (is_among(input.wish.all_volumes(), volume) && !input.volumes.problems.contains(volume));
+    return target.uuids.contains(volume) || (plan::is_among(input.wish.all_volumes(), volume) &&
+                                             !input.volumes.problems.contains(volume));
 }
 
 // A daemon that its unit does not run is not ours to restart. With a shell, one node adds a ring
@@ -227,28 +229,29 @@ bool plan_round::restarts_rings() const {
     return changes_rings() || has(gap_kind::relay_differs) || lacks_rights;
 }
 
-setup_plan plan_for(const plan_facts& input) {
+plan::setup_plan plan_for(const plan::plan_facts& input) {
     if (input.volumes.former.empty()) {
         return plan_rounds(input);
     }
     // The cluster has neither ring nor vote while its volumes are formatted.
     auto plan = plan_rounds(without_writers(input));
     plan.stop = on_writers(input, "stop");
-    if (const auto why = why_dependent(input.conf, picture_for_guards(input), true); !why.empty()) {
+    if (const auto why = why_dependent(input.conf, ring::picture_for_guards(input), true);
+        !why.empty()) {
         plan.obstacles.emplace_back(exit_unsafe, why);
     }
     return plan;
 }
 
-bool is_released(const plan_facts& input) {
+bool is_released(const plan::plan_facts& input) {
     const auto kept = kept_layout(input);
     const bool keeps_device =
         input.conf.find("quorum.device.model") && (kept.has_device || !input.conf.has_our_device());
     const auto& loaded = input.running.links;
     return loaded && input.cluster.votes && (keeps_device || !input.cluster.votes->has_device) &&
-           std::ranges::none_of(input.config.rings, [&](const configured_ring& ring) {
+           std::ranges::none_of(input.config.rings, [&](const cli::configured_ring& ring) {
                return kept.ring(ring.link) == nullptr && loaded->contains(ring.link);
            });
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

@@ -7,24 +7,24 @@
 
 #include "plugin/plan/plan.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 
 // Throws setup_error if the wish cannot be fulfilled with these files.
-setup_plan plan_for(const plan_facts& input);
+plan::setup_plan plan_for(const plan::plan_facts& input);
 
 // Throws setup_error(exit_config) for a cluster that cannot have a ring.
 void refuse_unfit(const corosync::corosync_conf& conf);
 
 // Why ring and vote cannot be taken out now, with the remedy; empty if that is known to be safe.
 // `conf`: corosync.conf afterwards.
-std::string why_dependent(const corosync::corosync_conf& conf, const cluster_picture& cluster,
-                          bool has_ring);
+std::string why_dependent(const corosync::corosync_conf& conf,
+                          const health::cluster_picture& cluster, bool has_ring);
 
 // Whether the running Corosync is known to lack our quorum device, and in a removal the rings.
-bool is_released(const plan_facts& input);
+bool is_released(const plan::plan_facts& input);
 
 // The text of diskhb.toml, which keeps all else that the owner has written. Empty for an empty
 // layout. Throws setup_error.
-std::string planned_config(const plan_facts& input, const health::layout& target);
+std::string planned_config(const plan::plan_facts& input, const health::layout& target);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

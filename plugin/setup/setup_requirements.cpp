@@ -6,7 +6,7 @@
 #include "plugin/setup/setup_plan.hpp"
 #include "plugin/text/text.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 
 void refuse_unfit(const corosync::corosync_conf& conf) {
     if (conf.totem.transport != "knet") {
@@ -37,4 +37,4 @@ void refuse_unfit(const corosync::corosync_conf& conf) {
     }
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

@@ -5,9 +5,9 @@
 
 #include "plugin/volume/tools/slot_change.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 
-void look_at_slots(plan_facts& input) {
+void look_at_slots(plan::plan_facts& input) {
     std::set<std::uint32_t> nodes;
     for (const auto& node : input.conf.nodes) {
         nodes.insert(node.node_id);
@@ -21,12 +21,12 @@ void look_at_slots(plan_facts& input) {
         }
     }
     std::erase_if(paths, [&](const auto& path) { return !input.volumes.uuids.contains(path); });
-    input.volumes.slots = slots_for(nodes);
-    std::vector<volume_slots> volumes;
+    input.volumes.slots = cli::slots_for(nodes);
+    std::vector<cli::volume_slots> volumes;
     for (const auto& path : paths) {
         try {
-            const auto opened = open_for_reading(path, input.conf.totem.cluster_name);
-            volumes.push_back(read_volume_slots(path, *opened.device, opened.superblock));
+            const auto opened = cli::open_for_reading(path, input.conf.totem.cluster_name);
+            volumes.push_back(cli::read_volume_slots(path, *opened.device, opened.superblock));
             input.volumes.slots = std::max(input.volumes.slots, opened.superblock.geometry.slots);
         } catch (const setup_error&) {
             // It has failed just now.
@@ -53,7 +53,7 @@ void look_at_slots(plan_facts& input) {
     if (input.volumes.lacks_slots) {
         return;
     }
-    for (const auto& [id, slot] : assign_slots(volumes, nodes, nodes)) {
+    for (const auto& [id, slot] : cli::assign_slots(volumes, nodes, nodes)) {
         for (const auto& volume : volumes) {
             input.volumes.lacks_slots = input.volumes.lacks_slots ||
                                         volume.ring.slot_of(id) != slot ||
@@ -62,4 +62,4 @@ void look_at_slots(plan_facts& input) {
     }
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

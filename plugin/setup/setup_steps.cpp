@@ -22,50 +22,50 @@
 #include "plugin/setup/wanted_layout.hpp"
 #include "plugin/traffic/relay/setup/relay_plan.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 namespace {
 
-using action_list = std::vector<setup_action>;
+using action_list = std::vector<plan::setup_action>;
 
 void append(action_list& actions, const action_list& more) {
     actions.insert(actions.end(), more.begin(), more.end());
 }
 
-setup_action write_file(const std::string& path, const std::string& content) {
+plan::setup_action write_file(const std::string& path, const std::string& content) {
     return {.command = {}, .file = path, .content = content};
 }
 
-setup_action on_unit(const char* verb, const std::string& unit) {
+plan::setup_action on_unit(const char* verb, const std::string& unit) {
     return {{"systemctl", verb, unit + ".service"}};
 }
 
-std::vector<setup_action> clean_node(const plan_facts& input) {
-    word_list disable = {"systemctl", "disable", "--now"};
-    for (const std::string unit : daemon::cluster_units) {
+std::vector<plan::setup_action> clean_node(const plan::plan_facts& input) {
+    plan::word_list disable = {"systemctl", "disable", "--now"};
+    for (const std::string unit : host::cluster_units) {
         disable.push_back(unit + ".service");
     }
-    if (input.host.qdevice == qdevice_unit::shim) {
+    if (input.host.qdevice == health::qdevice_unit::shim) {
         disable.emplace_back("corosync-qdevice.service");
     }
     // diskhb-quorumd has failed, since it exits when its device is removed.
-    std::vector<setup_action> actions{
+    std::vector<plan::setup_action> actions{
         {disable},
         {{"systemctl", "disable", "--now", "diskhb-metrics.service", "diskhb-drill.timer"}},
         {{"systemctl", "--quiet", "reset-failed", "diskhb*.service"}, true}};
-    if (input.host.attributes_unit != unit_state::absent) {
+    if (input.host.attributes_unit != plan::unit_state::absent) {
         const std::string hook =
-            std::filesystem::path(default_pacemaker_helper()).replace_filename("package-hook");
-        actions.insert(actions.begin(), setup_action{{hook, "end-attributes"}});
+            std::filesystem::path(cli::default_pacemaker_helper()).replace_filename("package-hook");
+        actions.insert(actions.begin(), plan::setup_action{{hook, "end-attributes"}});
     }
-    std::ranges::move(relay_drop_in_actions(input, false), std::back_inserter(actions));
+    std::ranges::move(traffic::relay_drop_in_actions(input, false), std::back_inserter(actions));
     append(actions, remove_drop_ins(input.host.managers));
     std::ranges::move(network_cleanup(input, input.host.interfaces), std::back_inserter(actions));
-    actions.push_back({{"rm", "-f", daemon::maintenance_path, input.conf.path + with_suffix,
-                        input.conf.path + before_suffix}});
+    actions.push_back({{"rm", "-f", daemon::maintenance_path, input.conf.path + plan::with_suffix,
+                        input.conf.path + plan::before_suffix}});
     // What the daemons and the drill have learnt about this cluster does not hold for the next. The
     // record of outages, with the folder of its decisions, cannot be made again.
-    actions.push_back({{"find", state_folder, "-maxdepth", "1", "-type", "f", "-not", "-name",
-                        std::string(record_file_name) + "*", "-delete"},
+    actions.push_back({{"find", host::state_folder, "-maxdepth", "1", "-type", "f", "-not", "-name",
+                        std::string(history::record_file_name) + "*", "-delete"},
                        true});
     actions.push_back(
         {{"find", "/run/diskhb", "/run/diskhb-maintenance.lock", "-not", "-type", "s", "-delete"},
@@ -75,10 +75,10 @@ std::vector<setup_action> clean_node(const plan_facts& input) {
     // is kept, since nothing else may open the volume.
     if (const auto& key = input.config.key.file; input.seal.has_key) {
         actions.push_back({{"chmod", "600", key}});
-        actions.push_back({{"mv", "--backup=numbered", key, key + removed_suffix}});
+        actions.push_back({{"mv", "--backup=numbered", key, key + plan::removed_suffix}});
     }
     actions.push_back(
-        {{"mv", input.config.path, input.config.path + removed_suffix}, !input.config.text});
+        {{"mv", input.config.path, input.config.path + plan::removed_suffix}, !input.config.text});
     return actions;
 }
 
@@ -94,7 +94,7 @@ class step_maker {
             plan_.steps = {release()};
             return;
         }
-        using maker = setup_step (step_maker::*)();
+        using maker = plan::setup_step (step_maker::*)();
         const std::vector<maker> out{&step_maker::retire_agents, &step_maker::bar_minorities,
                                      &step_maker::shrink_conf, &step_maker::reload,
                                      &step_maker::release};
@@ -126,11 +126,11 @@ class step_maker {
         return actions;
     }
 
-    setup_step reload() {
+    plan::setup_step reload() {
         const bool is_out = round_.way == direction::out;
         auto step = reload_step(input_, is_out       ? guard_of(round_)
-                                        : is_joint() ? precondition::ready
-                                                     : precondition::none);
+                                        : is_joint() ? plan::precondition::ready
+                                                     : plan::precondition::none);
         if (!round_.must_reload && !input_.others.agreed) {
             step.actions.clear();
         } else if (is_out) {
@@ -141,22 +141,22 @@ class step_maker {
         return step;
     }
 
-    setup_step retire_agents() {
-        setup_step step{input_.wish.remove ? "delete the resource agents"
-                                           : "delete the agent of the quorum disk",
-                        {},
-                        guard_of(round_),
-                        true};
+    plan::setup_step retire_agents() {
+        plan::setup_step step{input_.wish.remove ? "delete the resource agents"
+                                                 : "delete the agent of the quorum disk",
+                              {},
+                              guard_of(round_),
+                              true};
         if (!round_.target.quorum && !input_.wish.drops_ring() &&
             (input_.config.text || round_.must_reload)) {
-            step.actions = delete_agents(input_, leaves());
+            step.actions = pacemaker::delete_agents(input_, leaves());
         }
         return step;
     }
 
     // The planned file guards against a reboot.
-    setup_step bar_minorities() {
-        setup_step step{"take the vote from any minority", {}, guard_of(round_)};
+    plan::setup_step bar_minorities() {
+        plan::setup_step step{"take the vote from any minority", {}, guard_of(round_)};
         if (round_.must_reload && round_.removes_device()) {
             step.actions =
                 announce_plan(input_, plan_.next ? plan_.next->new_conf : plan_.new_conf);
@@ -164,12 +164,12 @@ class step_maker {
         return step;
     }
 
-    setup_step shrink_conf() {
+    plan::setup_step shrink_conf() {
         const char* const what = leaves()             ? "diskhb"
                                  : input_.wish.remove ? "that ring"
                                                       : "the quorum device";
-        setup_step step{fmt::format("write {} without {}", input_.conf.path, what),
-                        round_.must_reload ? write_conf() : action_list(), guard_of(round_)};
+        plan::setup_step step{fmt::format("write {} without {}", input_.conf.path, what),
+                              round_.must_reload ? write_conf() : action_list(), guard_of(round_)};
         if (round_.must_reload && round_.removes_device()) {
             plan_.undo.push_back(retire_plan(input_));
         }
@@ -177,31 +177,33 @@ class step_maker {
     }
 
     // diskhb.toml changes last, so that a run that was interrupted still finds the surplus there.
-    setup_step release() {
+    plan::setup_step release() {
         const auto& config = input_.config;
         if (leaves()) {
-            setup_step step{"stop the daemons, and put " + config.path +
-                            (input_.seal.has_key ? " and the key aside" : " aside")};
+            plan::setup_step step{"stop the daemons, and put " + config.path +
+                                  (input_.seal.has_key ? " and the key aside" : " aside")};
             if (config.text || !input_.host.active_units.empty() || round_.is_unfinished()) {
                 step.actions = clean_node(input_);
-                step.needs = input_.has_cluster ? precondition::released : precondition::none;
+                step.needs =
+                    input_.has_cluster ? plan::precondition::released : plan::precondition::none;
             }
             return step;
         }
         if (input_.wish.remove) {
             return {"take the ring out of " + config.path + ", and restart diskhbd", release_ring(),
-                    precondition::released};
+                    plan::precondition::released};
         }
         if (round_.target.quorum) {
-            return {
-                "stop diskhb-quorumd", {on_unit("stop", "diskhb-quorumd")}, precondition::released};
+            return {"stop diskhb-quorumd",
+                    {on_unit("stop", "diskhb-quorumd")},
+                    plan::precondition::released};
         }
         return {"stop diskhb-quorumd, and take [quorum] out of " + config.path,
                 {{{"systemctl", "disable", "--now", "diskhb-quorumd.service"}},
                  {{"systemctl", "--quiet", "reset-failed", "diskhb-quorumd.service"}, true},
                  retire_plan(input_),
                  write_file(config.path, plan_.new_config)},
-                precondition::released};
+                plan::precondition::released};
     }
 
     action_list release_ring() const {
@@ -236,27 +238,28 @@ class step_maker {
         return actions;
     }
 
-    setup_step write_files() {
+    plan::setup_step write_files() {
         const auto& path = input_.config.path;
         const auto& key_file = input_.config.key.file;
-        setup_step step{"write " + path +
-                        (switches_service_rule(input_) && input_.seal.has_key
-                             ? ", and reload diskhbd"
-                         : input_.seal.is_used ? ", and the key beside it"
-                                               : "")};
+        plan::setup_step step{"write " + path +
+                              (pacemaker::switches_service_rule(input_) && input_.seal.has_key
+                                   ? ", and reload diskhbd"
+                               : input_.seal.is_used ? ", and the key beside it"
+                                                     : "")};
         if (!input_.is_in_config(plan_.new_config)) {
             step.actions = {write_file(path, plan_.new_config)};
             plan_.undo = {input_.config.text && !input_.is_config_borrowed
                               ? write_file(path, *input_.config.text)
-                              : setup_action{{"rm", "-f", path}}};
+                              : plan::setup_action{{"rm", "-f", path}}};
         }
         // A new ring that is unsealed does not inherit the record of a former one.
         const auto present = input_.config.links();
         for (const unsigned link : round_.config.links()) {
             if (!input_.seal.is_used && std::ranges::count(present, link) == 0 &&
                 daemon::has_seal_record(link)) {
-                step.actions.insert(step.actions.begin(),
-                                    setup_action{{"rm", "-f", daemon::seal_record_path(link)}});
+                step.actions.insert(
+                    step.actions.begin(),
+                    plan::setup_action{{"rm", "-f", daemon::seal_record_path(link)}});
             }
         }
         if (!input_.seal.authkey.empty()) {
@@ -272,35 +275,36 @@ class step_maker {
                     : keeping.empty()     ? "let the daemons read their files"
                                           : "set where the network manager keeps addresses";
         append(step.actions, keeping);
-        for (const word_list& command : input_.host.repairs) {
+        for (const plan::word_list& command : input_.host.repairs) {
             step.actions.push_back({command});
         }
-        append(step.actions, relay_drop_in_actions(input_, round_.target.has_relay));
-        if ((changes_service_rule(input_) || round_.has(rule_unloaded) ||
-             !health::idle_keys_in(input_.config).empty()) &&
+        append(step.actions, traffic::relay_drop_in_actions(input_, round_.target.has_relay));
+        if ((pacemaker::changes_service_rule(input_) || round_.has(rule_unloaded) ||
+             !pacemaker::idle_keys_in(input_.config).empty()) &&
             input_.host.running_units.contains("diskhbd")) {
             step.actions.push_back(on_unit("reload", "diskhbd"));
         }
         // No daemon starts while one with the former mode lives.
-        if (changes_mode(input_)) {
+        if (cli::changes_mode(input_)) {
             step.actions.push_back(on_unit("stop", "diskhb-quorumd"));
         }
         return step;
     }
 
-    setup_step give_slots() {
-        setup_step step{
+    plan::setup_step give_slots() {
+        plan::setup_step step{
             .what = "give each node a slot on the volume", .is_for_one = true, .is_for_site = true};
         // The command refuses if it cannot open all volumes that it is to change.
-        word_list scope{"--config", input_.config.path};
+        plan::word_list scope{"--config", input_.config.path};
         const auto volumes = round_.config.shared_volumes();
         const auto can_use = [&](const auto& volume) { return round_.can_use(volume); };
-        for (const auto& volume : std::ranges::all_of(volumes, can_use) ? word_list() : volumes) {
+        for (const auto& volume :
+             std::ranges::all_of(volumes, can_use) ? plan::word_list() : volumes) {
             if (can_use(volume)) {
                 scope.insert(scope.end(), {"--volume", volume});
             }
         }
-        const auto run = [&](word_list words) {
+        const auto run = [&](plan::word_list words) {
             words.insert(words.begin(), {daemon::own_program(), "slot"});
             words.insert(words.end(), scope.begin(), scope.end());
             step.actions.push_back({words});
@@ -315,7 +319,7 @@ class step_maker {
     }
 
     // `is_new`: the cluster has never needed this daemon, so it may be stopped after a failure.
-    void start(setup_step& step, const std::string& unit, bool is_new) {
+    void start(plan::setup_step& step, const std::string& unit, bool is_new) {
         if (round_.gaps.lacks(unit)) {
             step.actions.push_back({{"systemctl", "enable", "--now", unit + ".service"}});
         }
@@ -325,13 +329,13 @@ class step_maker {
         }
     }
 
-    setup_step start_vote() {
-        setup_step step{"start diskhb-quorumd"};
+    plan::setup_step start_vote() {
+        plan::setup_step step{"start diskhb-quorumd"};
         if (round_.adds_device()) {
             plan_.undo.push_back(retire_plan(input_));
         }
         if (round_.adds_device() &&
-            (input_.planned_text != plan_.new_conf || changes_mode(input_))) {
+            (input_.planned_text != plan_.new_conf || cli::changes_mode(input_))) {
             step.actions = announce_plan(input_, plan_.new_conf);
             if (input_.host.active_units.contains("diskhb-quorumd")) {
                 step.actions.push_back(on_unit("restart", "diskhb-quorumd"));
@@ -346,19 +350,19 @@ class step_maker {
         const auto& path = input_.conf.path;
         auto rings = round_.config.links();
         rings.insert(rings.end(), round_.former_rings.begin(), round_.former_rings.end());
-        const auto before = input_.record
-                                ? undone(input_.conf_text, input_.conf, rings, true, *input_.record)
-                                : input_.conf_text;
+        const auto before =
+            input_.record ? cli::undone(input_.conf_text, input_.conf, rings, true, *input_.record)
+                          : input_.conf_text;
         // The files get its mode. An interruption here must not lose their content.
         action_list actions;
-        for (const char* const suffix : {before_suffix, with_suffix}) {
+        for (const char* const suffix : {plan::before_suffix, plan::with_suffix}) {
             actions.push_back({{"cp", "-p", path, path + suffix}});
             if (input_.record) {
                 actions.back().command.emplace_back("--attributes-only");
             }
         }
-        append(actions, {write_file(path + before_suffix, before),
-                         write_file(path + with_suffix, plan_.new_conf)});
+        append(actions, {write_file(path + plan::before_suffix, before),
+                         write_file(path + plan::with_suffix, plan_.new_conf)});
         return actions;
     }
 
@@ -388,11 +392,11 @@ class step_maker {
                input_.host.running_units.contains("diskhbd") && !round_.restarts_rings();
     }
 
-    setup_step start_rings() {
-        setup_step step{
-            words_of_start(),
-            {},
-            is_joint() && round_.target.has_device ? precondition::voting : precondition::none};
+    plan::setup_step start_rings() {
+        plan::setup_step step{words_of_start(),
+                              {},
+                              is_joint() && round_.target.has_device ? plan::precondition::voting
+                                                                     : plan::precondition::none};
         if (round_.writes_conf() && (input_.record || round_.adds_link() ||
                                      (round_.adds_device() && !input_.wish.is_repair()))) {
             step.actions = write_record();
@@ -426,8 +430,8 @@ class step_maker {
         return step;
     }
 
-    setup_step start_watch() {
-        setup_step step{"start diskhb-watch"};
+    plan::setup_step start_watch() {
+        plan::setup_step step{"start diskhb-watch"};
         if (round_.gaps.lacks("diskhb-watch") || round_.must_reload || round_.restarts_rings()) {
             step.actions = {on_unit("enable", "diskhb-watch"), on_unit("restart", "diskhb-watch")};
         }
@@ -438,29 +442,29 @@ class step_maker {
         return step;
     }
 
-    void start_attributes(setup_step& step) const {
-        const bool has_agent =
-            !agents_in(input_.pacemaker.cib).types.empty() || !round_.target.agents.empty();
+    void start_attributes(plan::setup_step& step) const {
+        const bool has_agent = !pacemaker::agents_in(input_.pacemaker.cib).types.empty() ||
+                               !round_.target.agents.empty();
         if (input_.pacemaker.runs && has_agent &&
-            input_.host.attributes_unit == unit_state::stopped) {
+            input_.host.attributes_unit == plan::unit_state::stopped) {
             step.what =
                 (step.actions.empty() ? "start" : step.what + " and") + " diskhb-attributes";
-            step.actions.push_back({{"systemctl", "start", daemon::attributes_unit}});
+            step.actions.push_back({{"systemctl", "start", host::attributes_unit}});
         }
     }
 
-    setup_step create_agents() {
-        return agent_step(input_, round_.target.agents, plan_.changes_anything());
+    plan::setup_step create_agents() {
+        return pacemaker::agent_step(input_, round_.target.agents, plan_.changes_anything());
     }
 
     const plan_round& round_;
-    const plan_facts& input_;
-    setup_plan& plan_;
+    const plan::plan_facts& input_;
+    plan::setup_plan& plan_;
 };
 
 }  // namespace
 
-std::vector<setup_action> format_actions(const plan_facts& input) {
+std::vector<plan::setup_action> format_actions(const plan::plan_facts& input) {
     const auto& wish = input.wish;
     const auto is_empty = [&](const std::string& volume) {
         return !input.volumes.uuids.contains(volume) && !input.volumes.problems.contains(volume);
@@ -469,7 +473,7 @@ std::vector<setup_action> format_actions(const plan_facts& input) {
     const auto copy = [&](const std::string& volume, const std::string& original) {
         actions.push_back({{daemon::own_program(), "format", volume, "--copy-of", original}});
     };
-    for (const auto& volume : wish.remove ? word_list() : wish.own_volumes()) {
+    for (const auto& volume : wish.remove ? plan::word_list() : wish.own_volumes()) {
         if (!is_empty(volume)) {
             continue;
         }
@@ -502,20 +506,20 @@ std::vector<setup_action> format_actions(const plan_facts& input) {
     return actions;
 }
 
-std::string format_text(const plan_facts& input, const setup_plan& plan) {
-    word_list volumes(plan.format.size());
+std::string format_text(const plan::plan_facts& input, const plan::setup_plan& plan) {
+    plan::word_list volumes(plan.format.size());
     std::ranges::transform(plan.format, volumes.begin(),
                            [](const auto& each) { return each.command.at(2); });
     return fmt::format(
         "format {}{}", input.seal.is_used ? "and seal " : "",
-        fmt::join(volumes.empty() ? word_list{input.leading_volume()} : volumes, " and "));
+        fmt::join(volumes.empty() ? plan::word_list{input.leading_volume()} : volumes, " and "));
 }
 
 void add_steps(plan_round& round) { step_maker(round).make(); }
 
-precondition guard_of(const plan_round& round) {
-    return round.must_reload && round.input.config.text ? precondition::independent
-                                                        : precondition::none;
+plan::precondition guard_of(const plan_round& round) {
+    return round.must_reload && round.input.config.text ? plan::precondition::independent
+                                                        : plan::precondition::none;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

@@ -4,16 +4,16 @@
 
 #include "plugin/setup/plan_round.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 
 // For the volumes that the command names, and that are still empty.
-std::vector<setup_action> format_actions(const plan_facts& input);
-std::string format_text(const plan_facts& input, const setup_plan& plan);
+std::vector<plan::setup_action> format_actions(const plan::plan_facts& input);
+std::string format_text(const plan::plan_facts& input, const plan::setup_plan& plan);
 
 // Sets the steps of `round.plan`, and what undoes them. Throws setup_error.
 void add_steps(plan_round& round);
 
 // What must hold before each step that takes something out.
-precondition guard_of(const plan_round& round);
+plan::precondition guard_of(const plan_round& round);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

@@ -27,7 +27,7 @@
 #include "plugin/traffic/relay/setup/relay_plan.hpp"
 #include "plugin/volume/tools/placement_reader.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 namespace {
 
 bool is_there(const std::string& path) {
@@ -35,10 +35,10 @@ bool is_there(const std::string& path) {
     return std::filesystem::exists(path, ignored);
 }
 
-void survey_files(plan_facts& input) {
+void survey_files(plan::plan_facts& input) {
     const auto& wish = input.wish;
-    input.config = read_host_config_if_any(wish.config);
-    if (daemon::has_host_list(input.config.root)) {
+    input.config = cli::read_host_config_if_any(wish.config);
+    if (config::has_host_list(input.config.root)) {
         throw setup_error(exit_config, wish.config +
                                            ": has [cluster], but the set-up needs Corosync; see "
                                            "/usr/share/doc/diskhb/without-corosync.md");
@@ -46,11 +46,11 @@ void survey_files(plan_facts& input) {
     auto path = wish.conf.empty() ? input.config.corosync_conf
                                   : std::filesystem::absolute(wish.conf).string();
     // The daemons may not read the master, which the plan writes anyway.
-    path = path == corosync::proxmox_master_path ? corosync_path_default : path;
+    path = path == corosync::proxmox_master_path ? cli::corosync_path_default : path;
     input.seal.has_key = is_there(input.config.key.file);
     // As after pcs cluster destroy. Another --corosync is rather a mistake.
     if (wish.remove && path == input.config.corosync_conf && !is_there(path) &&
-        !ask_here({}, {}, wish.socket).links && !is_corosync_running()) {
+        !status::ask_here({}, {}, wish.socket).links && !cli::is_corosync_running()) {
         input.has_cluster = false;
         input.conf.path = path;
         return;
@@ -58,11 +58,12 @@ void survey_files(plan_facts& input) {
     input.conf_text = daemon::read_text(path);
     input.conf =
         corosync::parse_corosync_conf(input.conf_text, path, corosync::is_encryption_enforced());
-    input.master = master_of(path);
+    input.master = cli::master_of(path);
     // Without diskhb.toml, a record is a leftover.
-    if (input.config.text && is_there(path + before_suffix) && is_there(path + with_suffix)) {
-        input.record = {daemon::read_text(path + before_suffix),
-                        daemon::read_text(path + with_suffix)};
+    if (input.config.text && is_there(path + plan::before_suffix) &&
+        is_there(path + plan::with_suffix)) {
+        input.record = {daemon::read_text(path + plan::before_suffix),
+                        daemon::read_text(path + plan::with_suffix)};
     }
     if (quorumd::has_plan(path)) {
         input.planned_text = daemon::read_text(path + quorumd::planned_suffix);
@@ -74,10 +75,10 @@ void survey_files(plan_facts& input) {
 }
 
 // A name in /dev/disk/by-id may lead to one path of a multipath device.
-void take_multipath_maps(plan_facts& input) {
+void take_multipath_maps(plan::plan_facts& input) {
     const auto take = [&](std::string& path) {
         if (const auto map = volume::placement_of(path).multipath_map;
-            !map.empty() && !is_among(input.config.shared_volumes(), path)) {
+            !map.empty() && !plan::is_among(input.config.shared_volumes(), path)) {
             path = map;
         }
     };
@@ -88,7 +89,7 @@ void take_multipath_maps(plan_facts& input) {
     take(wish.receive);
 }
 
-void survey_network(plan_facts& input) {
+void survey_network(plan::plan_facts& input) {
     net::netlink kernel;
     input.host.addresses = kernel.addresses();
     for (const auto& route : kernel.foreign_routes(net::ip_family::v4)) {
@@ -103,10 +104,10 @@ void survey_network(plan_facts& input) {
             input.host.interfaces.insert(ring.interface);
         }
     }
-    input.host.firewall = daemon::read_firewall();
+    input.host.firewall = firewall::read_firewall();
 }
 
-void survey_services(plan_facts& input) {
+void survey_services(plan::plan_facts& input) {
     for (const char* const name :
          {"systemctl", "corosync", "corosync-cfgtool", "ip", "nft", "pcs", "crm"}) {
         if (daemon::has_program(name)) {
@@ -116,14 +117,14 @@ void survey_services(plan_facts& input) {
     if (is_there("/usr/lib/ocf/resource.d/diskhb/ring")) {
         input.host.programs.insert("ocf:diskhb");
     }
-    const word_list units(daemon::cluster_units.begin(), daemon::cluster_units.end());
+    const plan::word_list units(host::cluster_units.begin(), host::cluster_units.end());
     std::vector<daemon::program_call> calls;
     for (const auto& unit : units) {
         calls.push_back({{"systemctl", "is-enabled", unit + ".service"}});
         calls.push_back({{"systemctl", "is-active", unit + ".service"}});
     }
-    calls.push_back({{"systemctl", "is-enabled", daemon::attributes_unit}});
-    calls.push_back({{"systemctl", "is-active", daemon::attributes_unit}});
+    calls.push_back({{"systemctl", "is-enabled", host::attributes_unit}});
+    calls.push_back({{"systemctl", "is-active", host::attributes_unit}});
     calls.push_back({{"cibadmin", "--query"}});
     const auto results = daemon::run_programs(calls, std::chrono::seconds(30));
     for (std::size_t index = 0; index < units.size(); ++index) {
@@ -139,23 +140,24 @@ void survey_services(plan_facts& input) {
         }
     }
     const auto& loaded = results[2 * units.size()];
-    input.host.attributes_unit = results[2 * units.size() + 1].exit_code == 0 ? unit_state::running
-                                 : loaded.exit_code == 0                      ? unit_state::stopped
-                                 : loaded.output.starts_with("masked")        ? unit_state::masked
-                                                                              : unit_state::absent;
+    input.host.attributes_unit = results[2 * units.size() + 1].exit_code == 0
+                                     ? plan::unit_state::running
+                                 : loaded.exit_code == 0               ? plan::unit_state::stopped
+                                 : loaded.output.starts_with("masked") ? plan::unit_state::masked
+                                                                       : plan::unit_state::absent;
     input.pacemaker.runs = results.back().exit_code == 0;
-    input.pacemaker.cib = input.pacemaker.runs ? results.back().output : stored_cib();
-    input.host.has_relay_drop_in = is_there(relay_drop_in);
-    input.host.qdevice = find_qdevice_unit();
+    input.pacemaker.cib = input.pacemaker.runs ? results.back().output : cli::stored_cib();
+    input.host.has_relay_drop_in = is_there(traffic::relay_drop_in);
+    input.host.qdevice = cli::find_qdevice_unit();
     input.host.is_in_maintenance = daemon::is_in_maintenance();
 }
 
 // A shell copies the whole file, so the others are read first, on the way that it takes.
-void survey_overwritten(plan_facts& input) {
+void survey_overwritten(plan::plan_facts& input) {
     constexpr std::chrono::seconds timeout{60};
-    auto nodes = other_nodes(input.conf);
+    auto nodes = host::other_nodes(input.conf);
     if (input.wish.shell == "crm") {
-        run_command_on(nodes, {"cat", input.conf.path}, timeout);
+        host::run_command_on(nodes, {"cat", input.conf.path}, timeout);
     } else if (input.wish.shell == "pcs") {
         std::vector<daemon::program_call> calls;
         for (const auto& node : nodes) {
@@ -174,14 +176,14 @@ void survey_overwritten(plan_facts& input) {
 }
 
 // The others go on hearing a daemon for a moment after it has died.
-void survey_slot(plan_facts& input) {
+void survey_slot(plan::plan_facts& input) {
     constexpr std::chrono::seconds longer_than_peer_timeout{4};
     if (!is_heard_without_writing(input)) {
         return;
     }
-    wait_while(longer_than_peer_timeout, false, [&] {
+    cli::wait_while(longer_than_peer_timeout, false, [&] {
         survey_running(input);
-        ask_others(input.cluster, input.config, input.wish.socket);
+        status::ask_others(input.cluster, input.config, input.wish.socket);
         input.volumes.is_slot_taken = is_heard_without_writing(input);
         return std::string(input.volumes.is_slot_taken ? "still heard" : "");
     });
@@ -189,8 +191,8 @@ void survey_slot(plan_facts& input) {
 
 }  // namespace
 
-void survey_running(plan_facts& input) {
-    const auto answers = ask_here(input.config, input.conf, input.wish.socket);
+void survey_running(plan::plan_facts& input) {
+    const auto answers = status::ask_here(input.config, input.conf, input.wish.socket);
     input.cluster = answers.cluster;
     input.running = health::running_in(answers.daemon.status, answers.links);
     input.host.served_name = answers.daemon.status ? answers.daemon.status->cluster_name : "";
@@ -199,20 +201,20 @@ void survey_running(plan_facts& input) {
          answers.links.value_or(corosync::link_report()).local_addresses(0)) {
         input.host.link_addresses[link] = net::to_string(address);
     }
-    overlook_former_rings(input, answers);
-    input.host.network_use = survey_network_use(
+    ring::overlook_former_rings(input, answers);
+    input.host.network_use = pacemaker::survey_network_use(
         input.config, answers.links.value_or(corosync::link_report()), input.pacemaker.cib);
-    survey_for_relay(input, answers.links.value_or(corosync::link_report()));
+    traffic::survey_for_relay(input, answers.links.value_or(corosync::link_report()));
     if (answers.links && input.wish.remove && input.config.text) {
-        ask_others(input.cluster, input.config, input.wish.socket);
+        status::ask_others(input.cluster, input.config, input.wish.socket);
     }
 }
 
-plan_facts survey_for_plan(const setup_wish& wish) {
-    plan_facts input;
+plan::plan_facts survey_for_plan(const plan::setup_wish& wish) {
+    plan::plan_facts input;
     input.wish = wish;
     if (!wish.remove && wish.volumes.empty() && !is_there(wish.config) &&
-        !is_there(corosync_path_default)) {
+        !is_there(cli::corosync_path_default)) {
         find_config(input);  // asks for --volume
     }
     survey_files(input);
@@ -227,14 +229,14 @@ plan_facts survey_for_plan(const setup_wish& wish) {
                 exit_config,
                 input.conf.path + ": lists fewer than two nodes; create the cluster first");
         }
-        const auto users = find_network_users(input.conf, {}, {});
+        const auto users = cli::find_network_users(input.conf, {}, {});
         input.host.has_dlm_on_tcp =
             (users.has_dlm_resource || !users.dlm_lockspaces.empty()) && !users.dlm_uses_sctp;
-        input.host.sbd_devices = read_sbd_devices();
+        input.host.sbd_devices = cli::read_sbd_devices();
     }
     survey_network(input);
     survey_services(input);
-    input.host.managers = survey_managers(input.config, input.conf, input.pacemaker.cib);
+    input.host.managers = status::survey_managers(input.config, input.conf, input.pacemaker.cib);
     if (!push_actions(input).empty()) {
         survey_overwritten(input);
     }
@@ -244,13 +246,13 @@ plan_facts survey_for_plan(const setup_wish& wish) {
         find_repairs(input);
     }
     if (!wish.remove && input.config.text) {
-        ask_others(input.cluster, input.config, wish.socket);
+        status::ask_others(input.cluster, input.config, wish.socket);
         survey_slot(input);
     }
     if (input.pacemaker.runs) {
-        input.pacemaker.effect_of_rules = effect_of_deleting_rules(input.pacemaker.cib);
+        input.pacemaker.effect_of_rules = pacemaker::effect_of_deleting_rules(input.pacemaker.cib);
     }
     return input;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

@@ -4,12 +4,12 @@
 
 #include "plugin/setup/setup_plan.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 
 // Throws setup_error if a file or the volume cannot be read, or belongs to another cluster.
-plan_facts survey_for_plan(const setup_wish& wish);
+plan::plan_facts survey_for_plan(const plan::setup_wish& wish);
 
 // Asks the running Corosync and diskhbd again.
-void survey_running(plan_facts& input);
+void survey_running(plan::plan_facts& input);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

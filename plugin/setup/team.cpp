@@ -8,7 +8,7 @@
 #include "plugin/daemon/json_message.hpp"
 #include "plugin/host/corosync_answer.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 namespace {
 
 constexpr std::chrono::milliseconds listening_time{100};
@@ -57,7 +57,7 @@ void team::persist(const std::function<corosync::error_code()>& call) {
         error = call();
     }
     if (error) {
-        throw team_broken(connection_error(error).what());
+        throw team_broken(cli::connection_error(error).what());
     }
 }
 
@@ -70,7 +70,7 @@ void team::listen() {
     loop_.restart();
     loop_.run_one_for(listening_time);
     if (lost_) {
-        throw team_broken(connection_error(lost_).what());
+        throw team_broken(cli::connection_error(lost_).what());
     }
 }
 
@@ -121,4 +121,4 @@ std::map<std::uint32_t, team_message> team::exchange(team_message own) {
     return std::move(messages_[step_]);
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

@@ -12,7 +12,7 @@
 #include "diskhb/error.hpp"
 #include "plugin/corosync/cpg.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 
 // What a node says after a step. It never names a command or a file: the group is open to the
 // daemons' user, and the set-up runs as root.
@@ -90,4 +90,4 @@ class team {
     std::map<unsigned, std::map<std::uint32_t, team_message>> messages_;  // by step and node id
 };
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

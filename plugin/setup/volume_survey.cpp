@@ -20,27 +20,29 @@
 #include "plugin/volume/tools/volume_access.hpp"
 #include "plugin/volume/tools/volume_meter.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 namespace {
 
-void rule_out(plan_facts& input, const std::string& volume, const std::string& why) {
+void rule_out(plan::plan_facts& input, const std::string& volume, const std::string& why) {
     input.volumes.uuids.erase(volume);
     input.volumes.problems.try_emplace(volume, exit_volume, volume + ": " + why);
 }
 
-bool is_only_read(const plan_facts& input, const std::string& volume) {
+bool is_only_read(const plan::plan_facts& input, const std::string& volume) {
     return volume == input.wish.receive ||
-           std::ranges::any_of(input.config.rings, [&](const configured_ring& ring) {
+           std::ranges::any_of(input.config.rings, [&](const cli::configured_ring& ring) {
                return std::ranges::count(ring.received, volume) != 0;
            });
 }
 
 // Throws unless the volume is this cluster's own, and the command names it.
-void accept_other_name(plan_facts& input, const std::string& volume, format::superblock found) {
-    const auto source = key_source(input.config.key.file, authkey_of(input.conf));
-    const auto seal = !found.is_sealed()                                   ? seal_proof::unsealed
-                      : source.empty() || try_key(volume, found, {source}) ? seal_proof::other_key
-                                                                           : seal_proof::own_key;
+void accept_other_name(plan::plan_facts& input, const std::string& volume,
+                       format::superblock found) {
+    const auto source = volume::key_source(input.config.key.file, volume::authkey_of(input.conf));
+    const auto seal = !found.is_sealed() ? seal_proof::unsealed
+                      : source.empty() || cli::try_key(volume, found, {source})
+                          ? seal_proof::other_key
+                          : seal_proof::own_key;
     if (!is_of_former_name(input, volume, found.cluster_name, seal)) {
         throw foreign_error(input, volume, found.cluster_name, source);
     }
@@ -48,7 +50,7 @@ void accept_other_name(plan_facts& input, const std::string& volume, format::sup
         throw renamed_error(input, volume, found.cluster_name);
     }
     // A file system may leave a superblock in place, and --force would destroy it.
-    if (const auto content = known_content(volume, volume); !content.empty()) {
+    if (const auto content = cli::known_content(volume, volume); !content.empty()) {
         rule_out(input, volume, "holds " + content + "; name an empty volume");
     } else {
         input.volumes.former.push_back(volume);
@@ -56,11 +58,13 @@ void accept_other_name(plan_facts& input, const std::string& volume, format::sup
 }
 
 // Unset if it is empty, or ruled out.
-std::optional<format::superblock> look_at_volume(plan_facts& input, const std::string& volume) {
+std::optional<format::superblock> look_at_volume(plan::plan_facts& input,
+                                                 const std::string& volume) {
     const auto& name = input.conf.totem.cluster_name;
     device::path_source source(volume, device::path_source::access::read_only);
-    auto opened = device::open_volume(source, "", io_timeout, device::volume_use::reading);
-    const auto error = opened ? std::nullopt : std::optional(volume_error(volume, opened.error()));
+    auto opened = device::open_volume(source, "", cli::io_timeout, device::volume_use::reading);
+    const auto error =
+        opened ? std::nullopt : std::optional(device::volume_error(volume, opened.error()));
     if (error && (error->exit_code() == exit_permission || opened.error() == errc::format_1)) {
         throw setup_error(*error);
     }
@@ -68,9 +72,9 @@ std::optional<format::superblock> look_at_volume(plan_facts& input, const std::s
     if (opened && !has_own_name) {
         accept_other_name(input, volume, opened->superblock);
     }
-    if (const auto unseen = why_unseen(volume); !unseen.empty()) {
+    if (const auto unseen = cli::why_unseen(volume); !unseen.empty()) {
         rule_out(input, volume, unseen + "; map the volume to every node first");
-    } else if (const auto why = is_only_read(input, volume) ? "" : why_read_only(volume);
+    } else if (const auto why = is_only_read(input, volume) ? "" : cli::why_read_only(volume);
                !why.empty()) {
         rule_out(input, volume, "read-only (" + why + "), but every node must write to it");
     } else if (error && error->exit_code() == exit_volume) {
@@ -85,7 +89,7 @@ std::optional<format::superblock> look_at_volume(plan_facts& input, const std::s
 }
 
 // Those of this node's file, of the other nodes' files, and of its daemon.
-word_list unnamed_volumes(const plan_facts& input) {
+plan::word_list unnamed_volumes(const plan::plan_facts& input) {
     auto all = input.config.shared_volumes();
     for (const auto& ring : health::layout_in(input.config).rings) {
         // The copy target is far away, and only matters if the command names another.
@@ -109,7 +113,8 @@ word_list unnamed_volumes(const plan_facts& input) {
     return all;
 }
 
-std::optional<format::superblock> look_at_unnamed(plan_facts& input, const std::string& volume) {
+std::optional<format::superblock> look_at_unnamed(plan::plan_facts& input,
+                                                  const std::string& volume) {
     // It would keep this process waiting too.
     if (std::ranges::any_of(input.running.rings, [&](const auto& each) {
             return each.second.ring.volume == volume &&
@@ -131,11 +136,12 @@ std::optional<format::superblock> look_at_unnamed(plan_facts& input, const std::
     }
 }
 
-void rule_out_twins(plan_facts& input) {
+void rule_out_twins(plan::plan_facts& input) {
     const auto named = input.wish.own_volumes();
-    word_list earlier;
+    plan::word_list earlier;
     // One new volume may replace a lost ring, but the others stay.
-    if (input.wish.volumes.size() == 1 && !is_among(input.config.shared_volumes(), named.front())) {
+    if (input.wish.volumes.size() == 1 &&
+        !plan::is_among(input.config.shared_volumes(), named.front())) {
         std::ranges::transform(health::layout_in(input.config).rings, std::back_inserter(earlier),
                                &health::ring_layout::volume);
         std::erase_if(earlier,
@@ -160,8 +166,8 @@ void rule_out_twins(plan_facts& input) {
 }
 
 // What `diskhb format` would make of an empty volume. Rules it out if that would refuse.
-std::optional<format::geometry> try_format(plan_facts& input, const std::string& volume) {
-    const auto device = open_device(volume, device::path_source::access::read_only);
+std::optional<format::geometry> try_format(plan::plan_facts& input, const std::string& volume) {
+    const auto device = cli::open_device(volume, device::path_source::access::read_only);
     const auto block_bytes = std::max(format::block_bytes_min, device->block_bytes());
     const auto log_bytes =
         device::largest_ring_bytes(block_bytes, input.volumes.slots, device->size_bytes());
@@ -173,11 +179,11 @@ std::optional<format::geometry> try_format(plan_facts& input, const std::string&
                              device->size_bytes(), input.volumes.slots));
         return std::nullopt;
     }
-    auto content = known_content(volume, volume);
+    auto content = cli::known_content(volume, volume);
     // The arrays may be copying to it.
     if (content.empty() && volume != input.wish.receive &&
-        !is_among(input.volumes.former, volume)) {
-        content = unknown_data(volume, *device, *geometry, false);
+        !plan::is_among(input.volumes.former, volume)) {
+        content = cli::unknown_data(volume, *device, *geometry, false);
     }
     if (!content.empty()) {
         rule_out(input, volume, "holds " + content + "; name an empty volume");
@@ -186,7 +192,7 @@ std::optional<format::geometry> try_format(plan_facts& input, const std::string&
 }
 
 // The plan must refuse what `diskhb format` will, and that before any volume is written.
-void rule_out_unformattable(plan_facts& input, const formatted_volumes& formatted) {
+void rule_out_unformattable(plan::plan_facts& input, const formatted_volumes& formatted) {
     const auto& wish = input.wish;
     std::map<std::string, format::geometry> geometries;
     for (const auto& [volume, superblock] : formatted) {
@@ -213,7 +219,7 @@ void rule_out_unformattable(plan_facts& input, const formatted_volumes& formatte
 }
 
 // While all three are empty, only the distance tells the other site's volume from ours.
-void rule_out_swapped(plan_facts& input) {
+void rule_out_swapped(plan::plan_facts& input) {
     const auto& [wish, volumes] = std::tie(input.wish, input.volumes);
     if (!wish.has_target() || wish.seconds == 0 || !volumes.uuids.empty() ||
         !volumes.problems.empty()) {
@@ -222,7 +228,7 @@ void rule_out_swapped(plan_facts& input) {
     const auto fastest_read_us = [](const std::string& path) {
         try {
             const auto read =
-                measure_volume({path, std::chrono::milliseconds(100), true, {}, true}).read;
+                cli::measure_volume({path, std::chrono::milliseconds(100), true, {}, true}).read;
             return read.distribution.empty() ? 0 : read.distribution.front().us;
         } catch (const setup_error&) {
             return 0.0;  // as one that is too small to measure
@@ -241,7 +247,7 @@ void rule_out_swapped(plan_facts& input) {
 }
 
 // lvs is slow, and a run surveys its volumes several times, so each is examined once.
-void look_at_placements(plan_facts& input, const formatted_volumes& formatted) {
+void look_at_placements(plan::plan_facts& input, const formatted_volumes& formatted) {
     auto& volumes = input.volumes;
     auto paths = input.wish.all_volumes();
     for (const auto& each : formatted) {
@@ -255,14 +261,14 @@ void look_at_placements(plan_facts& input, const formatted_volumes& formatted) {
                 [&](const auto& device) { return volume::share_lun(path, device.path); });
         }
     }
-    volume::rule_out_unsafe(volumes);
+    rule_out_unsafe(volumes);
 }
 
 // Tells a volume that was dropped before from a mistyped name.
-void look_at_dropped(plan_facts& input) {
+void look_at_dropped(plan::plan_facts& input) {
     const auto& volume = input.wish.volumes.front();
     std::error_code ignored;
-    if (!is_among(input.config.shared_volumes(), volume) &&
+    if (!plan::is_among(input.config.shared_volumes(), volume) &&
         std::filesystem::exists(volume, ignored)) {
         look_at_volume(input, volume);
     }
@@ -275,14 +281,14 @@ struct way_times {
     bool is_slow() const { return corosync::is_slow_volume(usual_us, times); }
 };
 
-way_times measure_way(const setup_wish& wish, const health::ring_layout& ring) {
+way_times measure_way(const plan::setup_wish& wish, const health::ring_layout& ring) {
     const auto measure = [&](const std::string& path) {
-        return measure_volume(
+        return cli::measure_volume(
             {path, std::chrono::seconds(wish.seconds), false, [](auto) { return true; }});
     };
     const auto near = measure(ring.volume);
-    const auto far = ring.copy_target.empty() ? volume_times() : measure(ring.copy_target);
-    const auto one_way = [&](double io_times::*which) {
+    const auto far = ring.copy_target.empty() ? cli::volume_times() : measure(ring.copy_target);
+    const auto one_way = [&](double cli::io_times::*which) {
         // The data is at the other site when half of the write's time has passed.
         const double write_us =
             near.write.value_or(near.read).*which + far.write.value_or(far.read).*which / 2;
@@ -290,12 +296,13 @@ way_times measure_way(const setup_wish& wish, const health::ring_layout& ring) {
             static_cast<std::uint64_t>(write_us), static_cast<std::uint64_t>(near.read.*which),
             static_cast<std::uint64_t>(node_options().poll_idle / std::chrono::microseconds(1)));
     };
-    return {one_way(&io_times::p50_us), {one_way(&io_times::p999_us), one_way(&io_times::max_us)}};
+    return {one_way(&cli::io_times::p50_us),
+            {one_way(&cli::io_times::p999_us), one_way(&cli::io_times::max_us)}};
 }
 
 }  // namespace
 
-void survey_volumes(plan_facts& input) {
+void survey_volumes(plan::plan_facts& input) {
     auto& volumes = input.volumes;
     volumes.uuids.clear();
     volumes.problems.clear();
@@ -316,7 +323,7 @@ void survey_volumes(plan_facts& input) {
                          "only some of the volumes are sealed; name an empty volume in the place "
                          "of the one that the cluster does not use yet");
             }
-        } else if (!volumes.problems.contains(volume) && !is_among(volumes.fresh, volume)) {
+        } else if (!volumes.problems.contains(volume) && !plan::is_among(volumes.fresh, volume)) {
             volumes.fresh.push_back(volume);
         }
     }
@@ -334,13 +341,13 @@ void survey_volumes(plan_facts& input) {
     rule_out_swapped(input);
 }
 
-void measure_for_plan(plan_facts& input) {
+void measure_for_plan(plan::plan_facts& input) {
     const auto works = [&](const auto& volume) { return input.volumes.uuids.contains(volume); };
     if (input.wish.seconds == 0 || !std::ranges::all_of(input.wish.all_volumes(), works)) {
         return;
     }
-    for (const auto& ring : wanted_rings(input)) {
-        if (is_used(input.conf, ring.link) || !works(ring.volume)) {
+    for (const auto& ring : ring::wanted_rings(input)) {
+        if (ring::is_used(input.conf, ring.link) || !works(ring.volume)) {
             continue;
         }
         // One bad moment must not change the owner's timers for good.
@@ -360,4 +367,4 @@ void measure_for_plan(plan_facts& input) {
     }
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

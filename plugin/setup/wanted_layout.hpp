@@ -6,12 +6,12 @@
 #include "plugin/pacemaker/setup/wanted_services.hpp"
 #include "plugin/ring/setup/wanted_rings.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::setup {
 
 // Empty for a removal.
-health::layout wanted_layout(const plan_facts& input);
+health::layout wanted_layout(const plan::plan_facts& input);
 // What remains of the present layout when the surplus is out.
-health::layout kept_layout(const plan_facts& input);
-health::node_state present_state(const plan_facts& input);
+health::layout kept_layout(const plan::plan_facts& input);
+health::node_state present_state(const plan::plan_facts& input);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::setup

@@ -10,7 +10,7 @@
 #include "diskhb/statistics.hpp"
 #include "plugin/text/reply_text.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::text {
 
 inline std::string escaped_label(const std::string& value) {
     std::string text;
@@ -93,7 +93,7 @@ struct sampler {
                {ring_state_name(waiting_for_volume), ring_state_name(watching_slot),
                 ring_state_name(running), "silent", ring_state_name(volume_lost),
                 ring_state_name(refused), ring_state_name(stopped)},
-               volume_state_text(volume.state, volume.io_pending_ms));
+               cli::volume_state_text(volume.state, volume.io_pending_ms));
     }
     // A sample only if the device has failed. A name such as EIO says more than the number.
     void io_error(int io_errno) const {
@@ -105,4 +105,4 @@ struct sampler {
     }
 };
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::text

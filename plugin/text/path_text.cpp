@@ -7,7 +7,7 @@
 #include "plugin/text/reply_text.hpp"
 #include "plugin/text/text.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::text {
 
 namespace {
 
@@ -81,29 +81,33 @@ std::string forecast_table(const std::optional<control::ring_daemon_status>& sta
 }
 
 std::string path_lines(const control::paths_status& paths) {
-    auto text =
-        fmt::format("\n{}: Corosync's way to the other nodes; avoid_faulty_network is {}\n",
-                    in_colour(colour::bold, "paths"), paths.avoid_faulty_network ? "on" : "off");
+    auto text = fmt::format("\n{}: Corosync's way to the other nodes; avoid_faulty_network is {}\n",
+                            cli::in_colour(cli::colour::bold, "paths"),
+                            paths.avoid_faulty_network ? "on" : "off");
     for (const auto& path : paths.nodes) {
-        text += fmt::format(
-            "  node {}: {}", node_text(path.node, path.name),
-            path.way == "unknown" ? "(not known)" : state_text(path.way, path.way == "network", 0));
+        text += fmt::format("  node {}: {}", cli::node_text(path.node, path.name),
+                            path.way == "unknown"
+                                ? "(not known)"
+                                : cli::state_text(path.way, path.way == "network", 0));
         if (path.changes != 0) {
             text += fmt::format(", {} change{}", path.changes, path.changes == 1 ? "" : "s");
         }
         const auto choice = choice_text(path);
-        text += choice.empty() ? "\n" : fmt::format("\n    {}\n", in_colour(colour::bad, choice));
+        text += choice.empty()
+                    ? "\n"
+                    : fmt::format("\n    {}\n", cli::in_colour(cli::colour::bad, choice));
     }
     if (paths.cut_off) {
-        text += fmt::format("  {}\n", in_colour(colour::bad, "this node counts as cut off"));
+        text +=
+            fmt::format("  {}\n", cli::in_colour(cli::colour::bad, "this node counts as cut off"));
     }
     if (paths.services && !paths.services->rule.empty()) {
         text += fmt::format("  {}\n", services_text(*paths.services));
     }
     for (const auto& problem : paths.problems) {
-        text += fmt::format("  {}\n", in_colour(colour::bad, problem));
+        text += fmt::format("  {}\n", cli::in_colour(cli::colour::bad, problem));
     }
     return text;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::text

@@ -7,7 +7,7 @@
 
 #include "control/ring_status.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::text {
 
 // Empty for a diskhbd that does not report paths.
 std::span<const control::node_path_status> node_paths(const control::ring_daemon_status& status);
@@ -27,4 +27,4 @@ std::string forecast_table(const std::optional<control::ring_daemon_status>& sta
 // The section of `diskhb status` and `diskhb top`.
 std::string path_lines(const control::paths_status& paths);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::text

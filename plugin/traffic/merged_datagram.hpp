@@ -7,7 +7,7 @@
 
 #include "base/bytes.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 // On-disk format: this byte, the size of a segment's data, and then the datagram as it would be
 // for one segment. No IP packet and no datagram of the relay begins so.
@@ -33,4 +33,4 @@ inline ring_datagram without_merged_head(std::span<const std::byte> bytes) noexc
     return {bytes.subspan(merged_head_bytes), load<std::uint16_t>(bytes, 1)};
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -5,7 +5,7 @@
 #include "plugin/net/packet.hpp"
 #include "plugin/traffic/merged_datagram.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 packet_sender::packet_sender(packet_way ring) : ring_(std::move(ring)) {
     constexpr std::size_t heads_bytes_most = 64;
@@ -53,4 +53,4 @@ packet_sender::outcome packet_sender::submit(std::uint32_t to,
     return outcome::sent;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

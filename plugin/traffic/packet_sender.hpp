@@ -11,7 +11,7 @@
 #include "plugin/net/offload.hpp"
 #include "plugin/traffic/route_window.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 // The ring that leads to a node. The functions are thread-safe.
 struct packet_way {
@@ -38,9 +38,9 @@ class packet_sender {
     outcome submit(std::uint32_t to, std::span<const std::byte> datagram);
 
     packet_way ring_;
-    route_window window_;
-    route_window of_others_;  // they read these packets too, and Corosync's behind them
+    ringd::route_window window_;
+    ringd::route_window of_others_;  // they read these packets too, and Corosync's behind them
     std::vector<std::byte> buffer_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -8,7 +8,7 @@
 
 #include "plugin/firewall/detour_table.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 namespace {
 
@@ -28,7 +28,7 @@ void accept_packets(net::netlink& kernel, int interface_index) {
 // An IPv6 socket keeps its route until the table of that route changes; before Linux 6.10, a new
 // rule does not count. The removal of any address makes all sockets look again (rt_genid_bump_ipv6
 // in net/ipv6/addrconf.c).
-void drop_cached_routes(net::netlink& kernel, const kernel_wish& wish) {
+void drop_cached_routes(net::netlink& kernel, const firewall::kernel_wish& wish) {
     const auto route = std::ranges::find_if(wish.routes, [&](const net::prefix_route& each) {
         return each.destination.address.family == net::ip_family::v6 &&
                wish.accepting.contains(each.interface_index);
@@ -53,7 +53,7 @@ bool is_bypassed(net::netlink& kernel, const net::prefix_route& route) {
 
 }  // namespace
 
-reconciler::reconciler(const daemon_config& config, net::netlink& kernel)
+reconciler::reconciler(const ringd::daemon_config& config, net::netlink& kernel)
     : config_(config),
       kernel_(kernel),
       news_({RTNLGRP_LINK, RTNLGRP_TC, RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV4_ROUTE, RTNLGRP_IPV4_RULE,
@@ -66,13 +66,13 @@ void reconciler::clear() {
     }
 }
 
-void reconciler::want(owner who, kernel_wish wish) {
+void reconciler::want(owner who, firewall::kernel_wish wish) {
     const account& kept = accounts_[who];
     if (kept.wish == wish && !is_due(kept)) {
         return;
     }
     if (kept.wish.diverted != wish.diverted) {
-        for (const diversion& each : wish.diverted) {
+        for (const firewall::diversion& each : wish.diverted) {
             switched_at_[each.port] = steps_;
         }
     }
@@ -83,7 +83,7 @@ void reconciler::want(owner who, kernel_wish wish) {
         detours_.taken.insert(each.wish.taken.begin(), each.wish.taken.end());
         std::ranges::copy(each.wish.diverted, std::back_inserter(detours_.diverted));
     }
-    if (auto ways = ways_of(detours_.diverted); ways != ways_.wish) {
+    if (auto ways = firewall::ways_of(detours_.diverted); ways != ways_.wish) {
         settle(ways_, std::move(ways));
     }
     keep_table();
@@ -118,7 +118,7 @@ bool reconciler::is_due(const account& kept) const noexcept {
     return kept.due_at == 0 || (steps_ >= kept.due_at && kept.changes != changes_);
 }
 
-void reconciler::apply(owner who, kernel_wish wish) {
+void reconciler::apply(owner who, firewall::kernel_wish wish) {
     account& kept = accounts_[who];
     kept.due_at = steps_ + steps_per_restoration;
     kept.changes = changes_;
@@ -126,15 +126,15 @@ void reconciler::apply(owner who, kernel_wish wish) {
 }
 
 // netlink catches up on the removals that a stall refuses, and the next call on the rest.
-void reconciler::settle(account& kept, kernel_wish wish) {
+void reconciler::settle(account& kept, firewall::kernel_wish wish) {
     for (const int index : wish.accepting) {
         accept_packets(kernel_, index);
     }
     decltype(kept.results) results;
     std::map<std::uint32_t, int> rule_errors;  // by table
     bool has_changed = false;
-    for (const kernel_step& step : steps_between(kept.wish, wish)) {
-        const bool adds = step.what == kernel_step::verb::add;
+    for (const firewall::kernel_step& step : firewall::steps_between(kept.wish, wish)) {
+        const bool adds = step.what == firewall::kernel_step::verb::add;
         const auto* const rule = adds ? std::get_if<net::routing_rule>(&step.object) : nullptr;
         const auto* const route = adds ? std::get_if<net::prefix_route>(&step.object) : nullptr;
         if (rule != nullptr && rule_errors[rule->table_id] != 0) {
@@ -157,15 +157,15 @@ void reconciler::settle(account& kept, kernel_wish wish) {
     kept.results = std::move(results);
 }
 
-int reconciler::carry_out(const kernel_step& step) {
-    const bool adds = step.what == kernel_step::verb::add;
+int reconciler::carry_out(const firewall::kernel_step& step) {
+    const bool adds = step.what == firewall::kernel_step::verb::add;
     if (const auto* const rule = std::get_if<net::routing_rule>(&step.object)) {
         return adds ? kernel_.add_rule(*rule) : kernel_.remove_rule(*rule);
     }
     if (const auto* const route = std::get_if<net::prefix_route>(&step.object)) {
         return adds ? kernel_.add_prefix_route(*route) : kernel_.remove_prefix_route(*route);
     }
-    const auto& [index, address] = std::get<held_address>(step.object);
+    const auto& [index, address] = std::get<firewall::held_address>(step.object);
     return adds ? kernel_.add_address(index, address)
                 : kernel_.remove_address(index, address, address.host_prefix_bits());
 }
@@ -188,7 +188,7 @@ void reconciler::keep_table() {
         guarded_.clear();
     }
     guarded_.insert(detours_.routed.begin(), detours_.routed.end());
-    table_.keep(detour_table(detours_, guarded_, config_.cluster_addresses));
+    table_.keep(firewall::detour_table(detours_, guarded_, config_.cluster_addresses));
 }
 
 // TCP does not repeat a packet that still waits for ARP, which gives up only after 3 s.
@@ -225,4 +225,4 @@ std::string reconciler::table_error() const {
                      problem.starts_with("nft") ? "" : "; is the package nftables installed?");
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

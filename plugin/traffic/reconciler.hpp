@@ -11,7 +11,7 @@
 #include "plugin/firewall/wish.hpp"
 #include "plugin/net/kernel_news.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 class reconciler {
   public:
@@ -22,12 +22,12 @@ class reconciler {
     static constexpr int bypassed = EXDEV;
 
     // The arguments must outlive this object.
-    reconciler(const daemon_config& config, net::netlink& kernel);
+    reconciler(const ringd::daemon_config& config, net::netlink& kernel);
 
     // Removes all routes and rules that any diskhbd has set in this network namespace.
     void clear();
     // Replaces the owner's wish. The kernel has its routes and rules when this returns.
-    void want(owner who, kernel_wish wish);
+    void want(owner who, firewall::kernel_wish wish);
     // Something of this owner may be gone: the next want() or step() restores it.
     void doubt(owner who) { accounts_[who].due_at = 0; }
     // While this number stays the same, the kernel still has all interfaces, addresses, routes and
@@ -46,31 +46,31 @@ class reconciler {
 
   private:
     struct account {
-        kernel_wish wish;
+        firewall::kernel_wish wish;
         std::map<std::pair<std::uint32_t, net::ip_prefix>, int> results;  // by table and prefix
         std::uint64_t due_at = 0;   // the step of the next restoration
         std::uint64_t changes = 0;  // changes() at the last one
     };
 
     bool is_due(const account& kept) const noexcept;
-    void apply(owner who, kernel_wish wish);
-    void settle(account& kept, kernel_wish wish);
-    int carry_out(const kernel_step& step);
+    void apply(owner who, firewall::kernel_wish wish);
+    void settle(account& kept, firewall::kernel_wish wish);
+    int carry_out(const firewall::kernel_step& step);
     int result_of(const net::prefix_route& route, int error, int rule_error, const account& kept);
     void keep_table();
     void release_waiting_packets(const std::string& port);
 
-    const daemon_config& config_;
+    const ringd::daemon_config& config_;
     net::netlink& kernel_;
     net::kernel_news news_;
     std::uint64_t changes_ = 1;
     std::map<owner, account> accounts_;
-    kernel_wish detours_;  // the members that expire, of all owners
-    account ways_;         // for the diversions of all owners
-    table_keeper table_{"diskhb_peers"};
+    firewall::kernel_wish detours_;  // the members that expire, of all owners
+    account ways_;                   // for the diversions of all owners
+    firewall::table_keeper table_{"diskhb_peers"};
     std::set<std::string> guarded_;                     // interfaces that may have our routes
     std::map<std::string, std::uint64_t> switched_at_;  // the step of its diversion, by port
     std::uint64_t steps_ = 0;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

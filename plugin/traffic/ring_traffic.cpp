@@ -3,15 +3,16 @@
 
 #include <spdlog/logger.h>
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
-ring_traffic::ring_traffic(running_ring& ring, const daemon_config& whole, net::netlink& kernel,
-                           spdlog::logger& log)
+ring_traffic::ring_traffic(ringd::running_ring& ring, const ringd::daemon_config& whole,
+                           net::netlink& kernel, spdlog::logger& log)
     : ring_(ring),
       log_(log),
       table_(whole.routes, config().interface, whole.node_id, whole.cluster_addresses) {
     if (!table_.empty() || whole.peers.ring == config().interface) {
-        routed_ = std::make_unique<route_tunnel>(config(), table_, peers_, kernel, routed_way());
+        routed_ =
+            std::make_unique<ringd::route_tunnel>(config(), table_, peers_, kernel, routed_way());
     }
     ring.set_other_traffic([this](std::uint32_t from, std::span<const std::byte> packet) {
         return deliver(from, without_merged_head(packet));
@@ -53,7 +54,7 @@ std::optional<control::named_counts> ring_traffic::counts() const {
     if (!routed_) {
         return std::nullopt;
     }
-    return counts_of(routed_->statistics(), route_counter_name);
+    return ringd::counts_of(routed_->statistics(), ringd::route_counter_name);
 }
 
 void ring_traffic::check_route_interface() {
@@ -67,12 +68,12 @@ void ring_traffic::check_route_interface() {
     }
 }
 
-void ring_traffic::set_way(std::uint32_t node_id, running_ring& ring) {
+void ring_traffic::set_way(std::uint32_t node_id, ringd::running_ring& ring) {
     const std::lock_guard guard(ways_lock_);
     ways_[node_id] = &ring;
 }
 
-running_ring& ring_traffic::ring_to(std::uint32_t node_id) {
+ringd::running_ring& ring_traffic::ring_to(std::uint32_t node_id) {
     const std::lock_guard guard(ways_lock_);
     const auto found = ways_.find(node_id);
     return found == ways_.end() ? ring_ : *found->second;
@@ -90,4 +91,4 @@ packet_way ring_traffic::routed_way() {
             [this](std::uint32_t node_id) { return way_to(node_id).backlog_beside(node_id); }};
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -12,20 +12,20 @@
 #include "plugin/ring/running_ring.hpp"
 #include "plugin/traffic/route_tunnel.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 class ring_traffic {
   public:
     // Creates the interface if routes or `peers` use this ring, which must not have started. The
     // ring's threads call this object until they end. Throws setup_error.
-    ring_traffic(running_ring& ring, const daemon_config& whole, net::netlink& kernel,
+    ring_traffic(ringd::running_ring& ring, const ringd::daemon_config& whole, net::netlink& kernel,
                  spdlog::logger& log);
 
     void start();  // before the ring's
     void stop();   // after the ring's
 
-    running_ring& ring() noexcept { return ring_; }
-    const ring_config& config() const noexcept { return ring_.config(); }
+    ringd::running_ring& ring() noexcept { return ring_; }
+    const ringd::ring_config& config() const noexcept { return ring_.config(); }
     node& engine() noexcept { return ring_.engine(); }
     // nullopt if there is no interface.
     std::optional<control::named_counts> counts() const;
@@ -42,35 +42,36 @@ class ring_traffic {
     void check_route_interface();
     // Hands a packet to the host as if it had arrived on the interface, which must exist.
     void inject(std::span<const std::byte> packet) const noexcept { routed_->inject(packet); }
-    peer_table& peers() noexcept { return peers_; }
+    ringd::peer_table& peers() noexcept { return peers_; }
 
     // The ring with `peers` lends its interface to the others. Call before start(), and stop all
     // rings before one is destroyed.
     void deliver_peers_to(ring_traffic& home) noexcept { home_ = &home; }
     // Each returns whether it took the packet. Call before start(), on the ring with `peers`.
     using datagram_function = std::function<bool(std::uint32_t from, ring_datagram)>;
-    void set_relay(route_tunnel::relay_function from_host, datagram_function from_ring) {
+    void set_relay(ringd::route_tunnel::relay_function from_host, datagram_function from_ring) {
         routed_->set_relay(std::move(from_host));
         relay_ = std::move(from_ring);
     }
     // Which ring carries the packets of this interface to a node. Thread-safe.
-    void set_way(std::uint32_t node_id, running_ring& ring);
+    void set_way(std::uint32_t node_id, ringd::running_ring& ring);
     node& way_to(std::uint32_t node_id) { return ring_to(node_id).engine(); }
     packet_way routed_way();
 
   private:
     bool deliver(std::uint32_t from, ring_datagram datagram);
-    running_ring& ring_to(std::uint32_t node_id);
+    ringd::running_ring& ring_to(std::uint32_t node_id);
 
-    running_ring& ring_;
+    ringd::running_ring& ring_;
     spdlog::logger& log_;
-    route_table table_;
-    peer_table peers_;
+    ringd::route_table table_;
+    ringd::peer_table peers_;
     ring_traffic* home_ = nullptr;
     datagram_function relay_;
     std::mutex ways_lock_;
-    std::map<std::uint32_t, running_ring*> ways_;
-    std::unique_ptr<route_tunnel> routed_;  // null if neither a route nor `peers` uses the ring
+    std::map<std::uint32_t, ringd::running_ring*> ways_;
+    std::unique_ptr<ringd::route_tunnel>
+        routed_;  // null if neither a route nor `peers` uses the ring
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -41,13 +41,13 @@ fault_counters counters_of(route_fault fault) noexcept {
     return {route_counter::dropped_malformed, route_counter::refused_malformed};
 }
 
-route_counter counter_of(packet_sender::outcome result) noexcept {
+route_counter counter_of(traffic::packet_sender::outcome result) noexcept {
     switch (result) {
-        case packet_sender::outcome::unread:
+        case traffic::packet_sender::outcome::unread:
             return route_counter::dropped_unread;
-        case packet_sender::outcome::refused:
+        case traffic::packet_sender::outcome::refused:
             return route_counter::dropped_by_engine;
-        case packet_sender::outcome::sent:
+        case traffic::packet_sender::outcome::sent:
             break;
     }
     return route_counter::packets_sent;
@@ -56,7 +56,7 @@ route_counter counter_of(packet_sender::outcome result) noexcept {
 }  // namespace
 
 route_tunnel::route_tunnel(const ring_config& ring, const route_table& table,
-                           const peer_table& peers, net::netlink& kernel, packet_way way)
+                           const peer_table& peers, net::netlink& kernel, traffic::packet_way way)
     : ring_(ring),
       table_(table),
       peers_(peers),
@@ -130,15 +130,15 @@ void route_tunnel::handle(const net::offloaded_packet& packet) noexcept {
         return;
     }
     sender_.send(decision.node_id, {}, packet,
-                 [&](packet_sender::outcome result, std::size_t bytes) {
+                 [&](traffic::packet_sender::outcome result, std::size_t bytes) {
                      count(counter_of(result));
-                     if (of_peers && result == packet_sender::outcome::sent) {
+                     if (of_peers && result == traffic::packet_sender::outcome::sent) {
                          of_peers->count->add(bytes);
                      }
                  });
 }
 
-void route_tunnel::deliver(std::uint32_t from, ring_datagram datagram) noexcept {
+void route_tunnel::deliver(std::uint32_t from, traffic::ring_datagram datagram) noexcept {
     const auto packet = datagram.bytes;
     const auto of_peers = peers_.decide_inbound(from, packet);
     const auto fault = of_peers ? of_peers->fault : table_.decide_inbound(from, packet);

@@ -54,7 +54,7 @@ class route_tunnel {
   public:
     // Creates the interface. All arguments must outlive the tunnel. Throws setup_error.
     route_tunnel(const ring_config& ring, const route_table& table, const peer_table& peers,
-                 net::netlink& kernel, packet_way way);
+                 net::netlink& kernel, traffic::packet_way way);
 
     // Starts reading. Call once.
     void start();
@@ -74,7 +74,7 @@ class route_tunnel {
     int interface_index() const noexcept { return index_; }
 
     // Checks a node's packet that is not for a ring address, then writes it to the TUN.
-    void deliver(std::uint32_t from, ring_datagram datagram) noexcept;
+    void deliver(std::uint32_t from, traffic::ring_datagram datagram) noexcept;
     // Writes a packet of this daemon to the TUN, unchecked and uncounted. It may be lost.
     void inject(std::span<const std::byte> packet) const noexcept;
 
@@ -92,7 +92,7 @@ class route_tunnel {
     owned_fd fd_;
     int index_ = 0;
     relay_function relay_;
-    packet_sender sender_;  // used on the reader's thread only
+    traffic::packet_sender sender_;  // used on the reader's thread only
     std::array<std::atomic<std::uint64_t>, route_counter_count> counters_{};
     tun_reader reader_;
 };

@@ -120,14 +120,14 @@ std::uint64_t host_domain(const std::string& proc_root) {
     return hash("host:" + first_line(proc_root + "/sys/kernel/random/boot_id"));
 }
 
-local_identity identity_of(std::uint64_t domain, std::string text) {
+volume::local_identity identity_of(std::uint64_t domain, std::string text) {
     return {{domain, hash(text)}, {}, std::move(text)};
 }
 
 // Daemons of version 0.1.0 hash the uuid of a multipath partition, and refuse a volume on which
 // they read another value in the domain "wwid". So such a partition has a domain of its own, which
 // they do not compare. We still compare their blocks, by the aliases.
-local_identity identity_by_names(const block_walk& found) {
+volume::local_identity identity_by_names(const block_walk& found) {
     const auto names = fmt::format("{}", fmt::join(found.names, ";"));
     const std::uint64_t direct = hash("wwid");
     const std::uint64_t multipath = hash("wwid of a multipath partition");
@@ -153,8 +153,8 @@ bool is_numbered_by_client(const std::string& path) {
            remote.end();
 }
 
-device_report identify_file(const std::string& path, const struct stat& facts,
-                            const std::string& proc_root) {
+volume::device_report identify_file(const std::string& path, const struct stat& facts,
+                                    const std::string& proc_root) {
     if (is_numbered_by_client(path)) {
         return {};
     }
@@ -163,8 +163,8 @@ device_report identify_file(const std::string& path, const struct stat& facts,
     return {identity_of(host_domain(proc_root), text), {}};
 }
 
-device_report identify_block(dev_t number, const std::string& sys_root,
-                             const std::string& proc_root) {
+volume::device_report identify_block(dev_t number, const std::string& sys_root,
+                                     const std::string& proc_root) {
     std::error_code error;
     const auto text = fmt::format("{}:{}", major(number), minor(number));
     const auto device = fs::canonical(sys_root + "/dev/block/" + text, error);
@@ -175,7 +175,7 @@ device_report identify_block(dev_t number, const std::string& sys_root,
         struct stat facts {};
         return stat(backing.c_str(), &facts) == 0 && S_ISREG(facts.st_mode)
                    ? identify_file(backing, facts, proc_root)
-                   : device_report{};
+                   : volume::device_report{};
     }
     block_walk found;
     walk(device, 0, found);
@@ -190,8 +190,8 @@ device_report identify_block(dev_t number, const std::string& sys_root,
 
 }  // namespace
 
-device_report identify_device(const std::string& path, const std::string& sys_root,
-                              const std::string& proc_root) {
+volume::device_report identify_device(const std::string& path, const std::string& sys_root,
+                                      const std::string& proc_root) {
     struct stat facts {};
     if (stat(path.c_str(), &facts) != 0) {
         return {};

@@ -18,7 +18,7 @@ namespace diskhb::quorumd {
 
 // Only tests pass `sys_root` and `proc_root`. Returns domain 0 and no refusal if the path does not
 // exist.
-device_report identify_device(const std::string& path, const std::string& sys_root = "/sys",
-                              const std::string& proc_root = "/proc");
+volume::device_report identify_device(const std::string& path, const std::string& sys_root = "/sys",
+                                      const std::string& proc_root = "/proc");
 
 }  // namespace diskhb::quorumd

@@ -42,13 +42,13 @@ std::string target_of(const std::string& attribute) {
 }
 
 // A path without any wait yet.
-path_silence new_path(const fs::path& device, const std::string& transport,
-                      const std::string& target) {
+volume::path_silence new_path(const fs::path& device, const std::string& transport,
+                              const std::string& target) {
     return {device.filename(), transport, target, 0, true, "", false, std::nullopt};
 }
 
 // Adds a wait that follows the earlier ones, and lists it in made_of.
-void add_wait(path_silence& path, const char* name, const seconds_attribute& seconds,
+void add_wait(volume::path_silence& path, const char* name, const seconds_attribute& seconds,
               std::uint32_t times = 1) {
     path.made_of += path.made_of.empty() ? "" : " + ";
     path.made_of +=
@@ -78,7 +78,7 @@ fs::path above(const fs::path& device, const std::string& beginning) {
 
 // The target is probed when its last reply is noop_out_interval old, and then has noop_out_timeout
 // to reply. If it does not reply, the session has recovery_tmo to recover.
-path_silence of_iscsi(const fs::path& disk, const fs::path& session) {
+volume::path_silence of_iscsi(const fs::path& disk, const fs::path& session) {
     const auto connections = entries_of(session, "connection");
     const auto connection = connections.empty() ? session : connections.front();
     const auto timers = connection / "iscsi_connection" / connection.filename();
@@ -96,7 +96,7 @@ path_silence of_iscsi(const fs::path& disk, const fs::path& session) {
 }
 
 // Without fast_io_fail_tmo, I/O to a lost port hangs until the port is removed.
-path_silence of_fc(const fs::path& disk, const fs::path& port) {
+volume::path_silence of_fc(const fs::path& disk, const fs::path& port) {
     auto found = new_path(disk, "FC", "");
     const auto timers = port / "fc_remote_ports" / port.filename();
     const auto fast = read_seconds(timers / "fast_io_fail_tmo");
@@ -111,7 +111,7 @@ path_silence of_fc(const fs::path& disk, const fs::path& port) {
 // A keep-alive is sent within one keep-alive timeout, and must be answered within another.
 // Linux 6.1 then lets it time out a second time before it uses another path. The block layer rounds
 // each of the two timeouts up to a full second (tests/guests/run nvme).
-std::optional<path_silence> of_nvme(const fs::path& controller) {
+std::optional<volume::path_silence> of_nvme(const fs::path& controller) {
     const auto transport = first_line(controller / "transport");
     // A disk of the subsystem has no transport.
     if (transport.empty() || transport == "pcie" || transport == "loop") {
@@ -133,7 +133,7 @@ std::optional<path_silence> of_nvme(const fs::path& controller) {
     return found;
 }
 
-void add_nvme(const fs::path& disk, std::vector<path_silence>& found) {
+void add_nvme(const fs::path& disk, std::vector<volume::path_silence>& found) {
     // With native NVMe multipathing, the disk's sysfs directory is under that of its subsystem,
     // next to links to the controllers. Otherwise, it is under that of its only controller.
     const auto folder = disk.parent_path();
@@ -174,8 +174,9 @@ std::vector<block_layer> block_layers(const std::string& number, const std::stri
     return found;
 }
 
-std::vector<path_silence> path_silences(const std::string& number, const std::string& sys_root) {
-    std::vector<path_silence> found;
+std::vector<volume::path_silence> path_silences(const std::string& number,
+                                                const std::string& sys_root) {
+    std::vector<volume::path_silence> found;
     for (const auto& [disk, is_lowest] : block_layers(number, sys_root)) {
         if (!is_lowest) {
             continue;

@@ -27,8 +27,8 @@ std::vector<block_layer> block_layers(const std::string& number, const std::stri
 
 // The network paths of a volume, including the paths of devices underneath partitions,
 // device-mapper and md. Empty for a local or virtual disk, or a file. `number` is "major:minor".
-std::vector<path_silence> path_silences(const std::string& number,
-                                        const std::string& sys_root = "/sys");
+std::vector<volume::path_silence> path_silences(const std::string& number,
+                                                const std::string& sys_root = "/sys");
 
 // "major:minor" of a block device; empty if `path` is not a block device.
 std::string device_number(const std::string& path);

@@ -4,7 +4,7 @@
 
 #include <string>
 
-namespace diskhb::cli {
+namespace diskhb::volume {
 
 // Such a file still opens the volumes that were sealed with it.
 inline std::string raw_key_text(const std::string& file) {
@@ -13,4 +13,4 @@ inline std::string raw_key_text(const std::string& file) {
            "change the key as in /usr/share/doc/diskhb/operating.md";
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::volume

@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-namespace diskhb::cli {
+namespace diskhb::volume {
 
 const path_silence* worst_of(const std::vector<path_silence>& paths) noexcept {
     const auto rank = [](const path_silence& path) {
@@ -29,4 +29,4 @@ std::string block_state_text(const boost::system::error_code& error) {
                                                 : error.message();
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::volume

@@ -10,7 +10,7 @@
 #include "format/quorum_block.hpp"
 #include "format/slot_map.hpp"
 
-namespace diskhb::quorumd {
+namespace diskhb::volume {
 
 // The identity that this node writes into its blocks, and what it knows beyond that.
 struct local_identity : format::device_identity {
@@ -33,10 +33,6 @@ struct device_report {
     // Why the device cannot be a quorum volume ("is a DRBD device ..."); empty if it can.
     std::string refusal;
 };
-
-}  // namespace diskhb::quorumd
-
-namespace diskhb::cli {
 
 struct path_silence {
     std::string device;     // "sdb", "nvme1"
@@ -71,4 +67,4 @@ struct quorum_slot_report {
 // "ok", or the name of the error.
 std::string block_state_text(const boost::system::error_code& error);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::volume

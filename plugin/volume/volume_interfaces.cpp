@@ -3,14 +3,14 @@
 
 #include "plugin/volume/path_silence.hpp"
 
-namespace diskhb::daemon {
+namespace diskhb::volume {
 
 std::set<std::string> interfaces_to(const std::vector<std::string>& volumes, net::netlink& kernel) {
     std::set<std::string> names;
     for (const std::string& volume : volumes) {
         // stat() on a file can hang with its storage.
         const auto number = volume.starts_with("/dev/") ? cli::device_number(volume) : "";
-        for (const cli::path_silence& path : cli::path_silences(number)) {
+        for (const path_silence& path : cli::path_silences(number)) {
             const auto target = net::parse_ip_address(path.target);
             net::way_to way;
             if (!target || kernel.find_way(*target, way) != 0) {
@@ -28,4 +28,4 @@ std::set<std::string> interfaces_to(const std::vector<std::string>& volumes, net
     return names;
 }
 
-}  // namespace diskhb::daemon
+}  // namespace diskhb::volume

@@ -4,9 +4,9 @@
 
 #include "plugin/net/network_use.hpp"
 
-namespace diskhb::daemon {
+namespace diskhb::volume {
 
 // The interfaces that lead to the iSCSI or NVMe targets of these volumes. Reads sysfs.
 std::set<std::string> interfaces_to(const std::vector<std::string>& volumes, net::netlink& kernel);
 
-}  // namespace diskhb::daemon
+}  // namespace diskhb::volume

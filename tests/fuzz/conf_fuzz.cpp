@@ -87,7 +87,7 @@ conf result_of(const std::string& text, const conf& before) {
         std::fputs(text.c_str(), stderr);
     }
     require(after.has_value(), "an edited file parses");
-    const auto other = cli::foreign_difference(before, *after, {0, 1, 2, 3, 4, 5, 6, 7});
+    const auto other = setup::foreign_difference(before, *after, {0, 1, 2, 3, 4, 5, 6, 7});
     // Without nodes, no ring appears that would explain its timers. The set-up refuses such a file.
     require(other.empty() || before.nodes.empty(),
             ("only the keys of the set-up change, and not " + other).c_str());

@@ -24,21 +24,21 @@ void read_all(std::string_view bytes) try {
 void test(input bytes) {
     const std::string_view text = text_of(bytes);
     read_all(text);
-    read_all(ringd::step_tape::framed(text.substr(text.find('\n') + 1)));
+    read_all(paths::step_tape::framed(text.substr(text.find('\n') + 1)));
 }
 
 std::vector<buffer> seeds() {
-    const ringd::relay_policy policy;
-    ringd::step_tape tape(ringd::relay_recorder::bytes_most);
-    ringd::relay_step step;
+    const traffic::relay_policy policy;
+    paths::step_tape tape(traffic::relay_recorder::bytes_most);
+    traffic::relay_step step;
     for (std::uint32_t node_id = 1; node_id < 30; ++node_id) {
         step.now += std::chrono::seconds(1);
-        step.offers[node_id % 4] = {ringd::relay_offer::gateway, step.now};
+        step.offers[node_id % 4] = {traffic::relay_offer::gateway, step.now};
         step.candidates.assign(node_id % 3, node_id);
         tape.begin_step(policy, step.now);
         tape.end_step(step);
     }
-    return {copy_of(tape.file<ringd::relay_policy, ringd::relay_step>("seed"))};
+    return {copy_of(tape.file<traffic::relay_policy, traffic::relay_step>("seed"))};
 }
 
 }  // namespace diskhb::fuzz::saved_decisions

@@ -33,9 +33,9 @@ std::vector<buffer> seeds() {
              drill_phase{2, drill_part::during, true, 5000},
              drill_data{2, false, 3, 4, 5, buffer(9)}, drill_end{2}, report, drill_passed{2},
              drill_tcp_report{2, {{2, "192.0.2.2"}}},
-             dlm_view{{dlm_protocol::tcp, dlm_protocol::sctp}}, note_message{copy_of("{}")},
-             check_request{6}, drill_spares_pings{7}, record_request{8, false, 9, 2, 10, "id"},
-             record_page{8, true, copy_of("{}")}}) {
+             dlm_view{{control::dlm_protocol::tcp, control::dlm_protocol::sctp}},
+             note_message{copy_of("{}")}, check_request{6}, drill_spares_pings{7},
+             record_request{8, false, 9, 2, 10, "id"}, record_page{8, true, copy_of("{}")}}) {
         all.push_back(encode(message));
     }
     require(all.size() == std::variant_size_v<drill::group_message>, "each kind has a seed");

@@ -60,8 +60,8 @@ std::vector<buffer> seeds() {
 // The group of `diskhb setup`.
 namespace team_message {
 
-cli::team_message read(input bytes) {
-    cli::team_message message;
+setup::team_message read(input bytes) {
+    setup::team_message message;
     control::read_json(daemon::parse_message(bytes), message);
     return message;
 }
@@ -72,9 +72,9 @@ void test(input bytes) {
 }
 
 std::vector<buffer> seeds() {
-    cli::team_message greeting;
+    setup::team_message greeting;
     greeting.request = "--interface dhb0 --link 1";
-    const cli::team_message step{
+    const setup::team_message step{
         {}, 2, 10, "refused", true, true, "0123-45", {"10.9.1.0/24"}, {1, 7}, "totem {\n}\n"};
     return {copy_of(line_of(greeting)), copy_of(line_of(step))};
 }
@@ -93,7 +93,7 @@ void test(input bytes) {
             "the lists are bounded");
     const auto again = copy_of(ringd::encode(*message));
     require(ringd::parse_route_message(again) == message, "it survives being written");
-    require(ringd::topic_of_datagram(again) == daemon_topic::routes, "it finds its service");
+    require(ring::topic_of_datagram(again) == daemon_topic::routes, "it finds its service");
 }
 
 std::vector<buffer> seeds() {
@@ -107,7 +107,7 @@ std::vector<buffer> seeds() {
 namespace copy_message {
 
 void test(input bytes) {
-    const auto topic = ringd::topic_of_datagram(bytes);
+    const auto topic = ring::topic_of_datagram(bytes);
     require(topic.has_value() == text_of(bytes).starts_with('{'), "no IP packet has a topic");
     auto message = ringd::parse_copy_message(bytes);
     if (!message) {
@@ -116,7 +116,7 @@ void test(input bytes) {
     require(is_node_id(message->from) && is_node_id(message->to), "it names nodes");
     require(message->link < corosync::link_count_max, "it names a link");
     const auto again = copy_of(ringd::encode(*message));
-    require(ringd::topic_of_datagram(again) == daemon_topic::copy, "it finds its service");
+    require(ring::topic_of_datagram(again) == daemon_topic::copy, "it finds its service");
     const auto back = ringd::parse_copy_message(again);
     if (!back) {
         require(again.size() > ringd::copy_message_bytes_max, "only its size can spoil it");

@@ -138,8 +138,8 @@ std::vector<buffer> seeds() {
 namespace relay {
 
 void test(input bytes) {
-    if (const auto message = ringd::parse_relay_message(bytes)) {
-        require(ringd::parse_relay_message(encode(*message)) == message, "a message survives");
+    if (const auto message = traffic::parse_relay_message(bytes)) {
+        require(traffic::parse_relay_message(encode(*message)) == message, "a message survives");
     }
     net::offload_header offloads;
     if (bytes.size() < sizeof offloads) {
@@ -152,8 +152,8 @@ void test(input bytes) {
                 "a frame survives");
     }
     const auto packet = net::packet_in(frame);
-    (void)ringd::relay_filter().pass(ringd::relay_kind::inbound, packet);
-    if (const auto merged = ringd::without_merged_head(bytes); merged.segment_bytes != 0) {
+    (void)traffic::relay_filter().pass(traffic::relay_kind::inbound, packet);
+    if (const auto merged = traffic::without_merged_head(bytes); merged.segment_bytes != 0) {
         const auto made = net::offloads_for(merged.bytes, merged.segment_bytes, 0);
         require(!made || made->header_bytes < merged.bytes.size(), "the headers lie in the packet");
     }
@@ -178,13 +178,13 @@ std::vector<buffer> seeds() {
     for (const auto family : families) {
         const auto own = address(family, of_cluster, 1);
         const auto other = address(family, outside, 2);
-        all.push_back(encode(ringd::relay_message{.port = own, .addresses = {own, other}}));
+        all.push_back(encode(traffic::relay_message{.port = own, .addresses = {own, other}}));
         add({}, net::frame_of({{own}}, {}));
         add({}, net::frame_of({{own}, other}, {}));
         std::vector<buffer> packets;
         add_packets(packets, other, own, 100);
         for (buffer& each : packets) {
-            const auto merged = ringd::merged_head(500);
+            const auto merged = traffic::merged_head(500);
             all.emplace_back(merged.begin(), merged.end());
             all.back().insert(all.back().end(), each.begin(), each.end());
             const auto header = net::ethernet_header({}, {}, family);
@@ -325,7 +325,7 @@ void test(input bytes) {
 
 std::vector<buffer> seeds() {
     buffer probe(payload_at, std::byte{1});
-    std::ranges::copy(ringd::encode(ringd::peer_probe{}), std::back_inserter(probe));
+    std::ranges::copy(encode(ringd::peer_probe{}), std::back_inserter(probe));
     return {probe, buffer(payload_at), buffer(payload_at + 1, std::byte{0xff})};
 }
 
@@ -372,18 +372,18 @@ std::vector<buffer> seeds() {
 namespace peer_probe {
 
 void check_claim(input bytes, ip_family family) {
-    const auto claim = ringd::parse_claim(bytes, family);
+    const auto claim = traffic::parse_claim(bytes, family);
     if (!claim) {
         return;
     }
     require(claim->size() <= net::floating_most, "a claim is bounded");
     buffer again;
-    ringd::append_claim(*claim, again);
-    require(ringd::parse_claim(again, family) == claim, "a claim survives being written");
+    traffic::append_claim(*claim, again);
+    require(traffic::parse_claim(again, family) == claim, "a claim survives being written");
     const ringd::peer_path path{2, "", address(family, of_cluster, 1),
                                 address(family, of_cluster, 2), 0};
     const auto third = address(family, of_cluster, 3);
-    ringd::floating_claims claims;
+    traffic::floating_claims claims;
     claims.take(path, *claim, {});
     const auto granted = claims.granted({path}, {third}, {});
     for (const auto& each : ringd::floating_of(granted, path.address)) {
@@ -394,19 +394,17 @@ void check_claim(input bytes, ip_family family) {
 
 void test(input bytes) {
     if (const auto probe = ringd::parse_peer_probe(bytes)) {
-        require(ringd::parse_peer_probe(ringd::encode(*probe)) == probe,
-                "a probe survives being written");
+        require(ringd::parse_peer_probe(encode(*probe)) == probe, "a probe survives being written");
         check_claim(bytes.subspan(ringd::peer_probe_bytes), probe->source.family);
     }
-    if (const auto datagram = ringd::parse_probe_datagram(bytes)) {
-        require(ringd::parse_probe_datagram(ringd::encode(*datagram, 0)) == datagram,
+    if (const auto datagram = sensor::parse_probe_datagram(bytes)) {
+        require(sensor::parse_probe_datagram(sensor::encode(*datagram, 0)) == datagram,
                 "a probe's datagram survives being written");
     }
-    if (const auto list = ringd::parse_subnet_list(bytes)) {
+    if (const auto list = traffic::parse_subnet_list(bytes)) {
         require(!ringd::parse_peer_probe(bytes), "an older diskhbd takes no list for a probe");
-        require(list->entries.size() <= ringd::subnets_most, "a list is bounded");
-        require(ringd::parse_subnet_list(ringd::encode(*list)) == list,
-                "a list survives being written");
+        require(list->entries.size() <= traffic::subnets_most, "a list is bounded");
+        require(traffic::parse_subnet_list(encode(*list)) == list, "a list survives being written");
         for (const auto& each : list->entries) {
             require(each.subnet().contains(each.address), "an entry has a subnet");
         }
@@ -417,11 +415,10 @@ std::vector<buffer> seeds() {
     std::vector<buffer> all;
     for (const auto family : families) {
         const auto of = [&](std::uint32_t host) { return address(family, of_cluster, host); };
-        all.push_back(copy_of(ringd::encode(ringd::peer_probe{false, of(2), of(1), 7})));
-        all.push_back(copy_of(ringd::encode(ringd::peer_probe{true, of(1), of(2), ~0ULL})));
-        ringd::append_claim({of(102), of(3)}, all.back());
-        all.push_back(
-            ringd::encode(ringd::subnet_list{{{of(1), 24, {2, 0, 0, 0, 0, 1}}}, true, true}));
+        all.push_back(copy_of(encode(ringd::peer_probe{false, of(2), of(1), 7})));
+        all.push_back(copy_of(encode(ringd::peer_probe{true, of(1), of(2), ~0ULL})));
+        traffic::append_claim({of(102), of(3)}, all.back());
+        all.push_back(encode(traffic::subnet_list{{{of(1), 24, {2, 0, 0, 0, 0, 1}}}, true, true}));
     }
     return all;
 }
@@ -432,30 +429,30 @@ std::vector<buffer> seeds() {
 namespace path_note {
 
 void test(input bytes) {
-    const auto view = ringd::parse_path_view(node_note(bytes).bytes());
+    const auto view = notes::parse_path_view(node_note(bytes).bytes());
     if (view) {
         // The standings that it lacked may leave no room for its last network.
-        const node_note written = ringd::encode(*view);
+        const node_note written = encode(*view);
         require(
-            ringd::parse_path_view(written.bytes()) == view ||
+            notes::parse_path_view(written.bytes()) == view ||
                 (view->report && view->report->split && bytes.size() > node_note::bytes_max / 2),
             "a view survives being written");
         for (const auto& entry : view->entries) {
-            require(entry.ring <= ringd::ring_offer::no && name_of(entry.stands_back) != nullptr,
+            require(entry.ring <= notes::ring_offer::no && name_of(entry.stands_back) != nullptr,
                     "each value has a name");
         }
     }
 }
 
 std::vector<buffer> seeds() {
-    const ringd::path_entry entry{2, true, ringd::ring_offer::yes, ringd::stand_back::unsteady,
+    const notes::path_entry entry{2, true, notes::ring_offer::yes, notes::stand_back::unsteady,
                                   5, 12};
     std::vector<buffer> all;
-    for (const auto count : {std::size_t{0}, std::size_t{2}, ringd::path_view::entries_max}) {
-        ringd::path_view view{true, std::vector(count, entry)};
+    for (const auto count : {std::size_t{0}, std::size_t{2}, notes::path_view::entries_max}) {
+        notes::path_view view{true, std::vector(count, entry)};
         view.report.emplace().networks.emplace_back().witnesses = {
             {address(ip_family::v4, outside, 1)}, {address(ip_family::v6, outside, 1)}};
-        all.push_back(copy_of(ringd::encode(view).bytes()));
+        all.push_back(copy_of(encode(view).bytes()));
     }
     return all;
 }

@@ -31,9 +31,9 @@ class drill_checker {
     std::vector<finding> make() {
         check_quorum();
         check_answers();
-        check_ways("network", fault_kind::no_network,
+        check_ways("network", health::fault_kind::no_network,
                    "the network is already degraded: repair it before a drill");
-        check_ways("ring", fault_kind::no_link,
+        check_ways("ring", health::fault_kind::no_link,
                    "Corosync has no connection over the ring: see diskhb status");
         check_rings();
         check_heard();
@@ -121,9 +121,9 @@ class drill_checker {
         }
     }
 
-    void check_ways(const char* what, fault_kind loss, const char* advice) {
+    void check_ways(const char* what, health::fault_kind loss, const char* advice) {
         std::vector<std::string> wrong;
-        for (const fault& each : faults_.select({loss})) {
+        for (const health::fault& each : faults_.select({loss})) {
             wrong.push_back(fmt::format("{} to {}", name(each.node), name(each.other)));
         }
         if (!wrong.empty()) {
@@ -135,7 +135,7 @@ class drill_checker {
 
     void check_rings() {
         std::vector<std::string> wrong;
-        for (const fault& each : faults_.select({fault_kind::broken_ring})) {
+        for (const health::fault& each : faults_.select({health::fault_kind::broken_ring})) {
             wrong.push_back(each.text(facts_.names));
         }
         std::uint32_t slowest_us = 0;
@@ -161,10 +161,11 @@ class drill_checker {
         std::vector<std::string> wrong;
         std::vector<std::string> blind;
         // Without a working ring, a node hears no other node, even if all nodes are alive.
-        for (const fault& each : faults_.select({fault_kind::blind, fault_kind::unheard})) {
-            if (each.kind == fault_kind::blind) {
+        for (const health::fault& each :
+             faults_.select({health::fault_kind::blind, health::fault_kind::unheard})) {
+            if (each.kind == health::fault_kind::blind) {
                 blind.push_back(name(each.node));
-            } else if (!faults_.has(fault_kind::blind, each.node)) {
+            } else if (!faults_.has(health::fault_kind::blind, each.node)) {
                 wrong.push_back(each.text(facts_.names));
             }
         }
@@ -230,7 +231,7 @@ class drill_checker {
     }
 
     const drill_facts& facts_;
-    fault_list faults_;
+    health::fault_list faults_;
     std::vector<finding> checks_;
 };
 
@@ -243,7 +244,7 @@ drill_limits limits_of(const corosync::corosync_conf& conf, const std::vector<un
     limits.token_ms = conf.totem.token_ms;
     for (const unsigned link : corosync::network_links(conf, ring_links)) {
         const auto& timers = conf.links[link];
-        limits.has_copies = limits.has_copies && ringd::why_not_copied(conf, link).empty();
+        limits.has_copies = limits.has_copies && config::why_not_copied(conf, link).empty();
         limits.detection_ms = std::max(limits.detection_ms, timers.ping_timeout_ms + knet_tick_ms);
         limits.return_ms = std::max(
             limits.return_ms, (timers.pong_count + 1) * timers.ping_interval_ms + knet_tick_ms);

@@ -71,7 +71,7 @@ void drill_agent::run(const drill_actions& actions) {
         } else if (const auto* const wanted = std::get_if<cut_network>(&action)) {
             cut(*wanted);
         } else if (const auto* const hold = std::get_if<hold_agents>(&action)) {
-            if (const auto why = cli::mark_drilled_node(hold->node_id, hold->time); !why.empty()) {
+            if (const auto why = host::mark_drilled_node(hold->node_id, hold->time); !why.empty()) {
                 fmt::print(stderr, "diskhb: Pacemaker may take this drill for a fault: {}\n", why);
             }
         } else {

@@ -7,7 +7,7 @@
 
 #include "plugin/pacemaker/cib/pacemaker_nodes.hpp"
 
-namespace diskhb::model {
+namespace diskhb::pacemaker {
 
 std::optional<std::string> leftover_standby(const xml_node& cib, std::uint32_t own_id,
                                             bool has_network) {
@@ -35,4 +35,4 @@ std::optional<std::string> leftover_delay(const xml_node& cib) {
     return std::nullopt;
 }
 
-}  // namespace diskhb::model
+}  // namespace diskhb::pacemaker

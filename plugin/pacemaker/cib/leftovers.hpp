@@ -9,7 +9,7 @@
 
 #include "plugin/pacemaker/cib/xml.hpp"
 
-namespace diskhb::model {
+namespace diskhb::pacemaker {
 
 // Only that of this node, since a node of 0.6.0 still needs its own. Without `has_network`, it
 // stays while another member can run the services, which would otherwise come back here.
@@ -19,4 +19,4 @@ std::optional<std::string> leftover_standby(const xml_node& cib, std::uint32_t o
 // The property transition-delay. It stays while a node of 0.6.0 may ask for a fencing.
 std::optional<std::string> leftover_delay(const xml_node& cib);
 
-}  // namespace diskhb::model
+}  // namespace diskhb::pacemaker

@@ -9,11 +9,8 @@
 
 #include "plugin/pacemaker/cib/pacemaker_resources.hpp"
 
-namespace diskhb::model {
+namespace diskhb::pacemaker {
 namespace {
-
-using rules::agent_kind;
-using rules::value_of;
 
 constexpr const char* degraded_failure =
     "lrm_rsc_op[@rc-code='190'][contains(@id,'_last_failure_')]";
@@ -52,8 +49,8 @@ bool applies_to(const xml_node& set, const std::string& node_name) {
 }
 
 // The first value counts. `owners` are the primitive, its template, and its group and clone.
-rules::value_map parameters_of(const std::vector<xml_node>& owners, const std::string& node_name) {
-    rules::value_map parameters;
+value_map parameters_of(const std::vector<xml_node>& owners, const std::string& node_name) {
+    value_map parameters;
     for (const xml_node& owner : owners) {
         auto sets = owner.all("instance_attributes");
         std::ranges::transform(sets, sets.begin(), without_reference);
@@ -90,9 +87,9 @@ bool is_valid_prefix(const std::string& prefix) {
            });
 }
 
-std::vector<std::string> command_of(agent_kind kind, const rules::value_map& parameters) {
+std::vector<std::string> command_of(agent_kind kind, const value_map& parameters) {
     std::vector<std::string> words{"diskhb", name_of(kind), "status", "--attributes"};
-    rules::value_map options{{"socket", "--socket="}};
+    value_map options{{"socket", "--socket="}};
     if (kind == agent_kind::ring) {
         words = {"diskhb", "verdict", "--attributes"};
         options.insert({{"config", "--config="}, {"interface", "--ring="}});
@@ -107,7 +104,7 @@ std::vector<std::string> command_of(agent_kind kind, const rules::value_map& par
     return words;
 }
 
-std::set<std::string> values_in_rules(const xml_node& cib, const rules::agent_in_cib& agent) {
+std::set<std::string> values_in_rules(const xml_node& cib, const agent_in_cib& agent) {
     const auto used = cib.values(
         "/cib/configuration//rule/@score-attribute|/cib/configuration//expression/@attribute");
     std::set<std::string> found;
@@ -184,15 +181,15 @@ std::vector<agent_resource> agent_resources_in(const xml_node& cib, std::uint32_
     return found;
 }
 
-rules::value_map written_attributes(const xml_node& cib, std::uint32_t node_id, agent_kind kind,
-                                    const std::string& prefix) {
-    rules::value_map all;
+value_map written_attributes(const xml_node& cib, std::uint32_t node_id, agent_kind kind,
+                             const std::string& prefix) {
+    value_map all;
     for (const xml_node& pair : cib.all(fmt::format(
              "/cib/status/node_state[@id='{}']/transient_attributes/*/nvpair[@value!='']",
              node_id))) {
         all[pair["name"]] = pair["value"];
     }
-    rules::value_map written;
+    value_map written;
     for (const auto& [name, attribute] : attribute_names(kind, prefix)) {
         if (all.contains(attribute)) {
             written[name] = all[attribute];
@@ -213,4 +210,4 @@ std::vector<degraded_result> former_degraded_results(const xml_node& cib, std::u
     return found;
 }
 
-}  // namespace diskhb::model
+}  // namespace diskhb::pacemaker

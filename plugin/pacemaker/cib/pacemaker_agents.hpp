@@ -7,11 +7,11 @@
 #include "plugin/pacemaker/cib/xml.hpp"
 #include "plugin/pacemaker/policy/attribute_policy.hpp"
 
-namespace diskhb::model {
+namespace diskhb::pacemaker {
 
 struct agent_resource {
     std::string instance;  // OCF_RESOURCE_INSTANCE
-    rules::agent_in_cib agent;
+    agent_in_cib agent;
     std::string socket;                // empty for the usual one
     std::vector<std::string> command;  // prints its values
 };
@@ -20,8 +20,8 @@ struct agent_resource {
 std::vector<agent_resource> agent_resources_in(const xml_node& cib, std::uint32_t node_id);
 
 // By the names of their values.
-rules::value_map written_attributes(const xml_node& cib, std::uint32_t node_id,
-                                    rules::agent_kind kind, const std::string& prefix);
+value_map written_attributes(const xml_node& cib, std::uint32_t node_id, agent_kind kind,
+                             const std::string& prefix);
 
 // Pacemaker lists it as a failed action, although a later monitor of our agent has succeeded.
 struct degraded_result {
@@ -31,4 +31,4 @@ struct degraded_result {
 };
 std::vector<degraded_result> former_degraded_results(const xml_node& cib, std::uint32_t node_id);
 
-}  // namespace diskhb::model
+}  // namespace diskhb::pacemaker

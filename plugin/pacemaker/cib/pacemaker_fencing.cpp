@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <ctime>
 
-namespace diskhb::model {
+namespace diskhb::pacemaker {
 namespace {
 
 constexpr std::size_t fencing_events_max = 32;
@@ -66,4 +66,4 @@ control::fencing_status fencing_status_in(const xml_node& output) {
     return result;
 }
 
-}  // namespace diskhb::model
+}  // namespace diskhb::pacemaker

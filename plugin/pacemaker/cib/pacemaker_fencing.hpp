@@ -6,11 +6,11 @@
 #include "plugin/control/pacemaker_status.hpp"
 #include "plugin/pacemaker/cib/xml.hpp"
 
-namespace diskhb::model {
+namespace diskhb::pacemaker {
 
 // `path` is where to look for the program.
 std::vector<std::string> fencing_history_command(const std::string& path);
 // From the output of that command. It has only the latest events.
 control::fencing_status fencing_status_in(const xml_node& output);
 
-}  // namespace diskhb::model
+}  // namespace diskhb::pacemaker

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace diskhb::model {
+namespace diskhb::pacemaker {
 namespace {
 
 // Pacemaker 2.1.5 writes a word; later releases write since when, or 0.
@@ -107,4 +107,4 @@ std::string our_standby_xpath(std::uint32_t node_id) {
         node_id, our_standby);
 }
 
-}  // namespace diskhb::model
+}  // namespace diskhb::pacemaker

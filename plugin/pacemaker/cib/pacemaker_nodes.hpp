@@ -9,7 +9,7 @@
 #include "plugin/control/pacemaker_status.hpp"
 #include "plugin/pacemaker/cib/xml.hpp"
 
-namespace diskhb::model {
+namespace diskhb::pacemaker {
 
 // The value of a standby that version 0.6.0 has set. Pacemaker takes it for true, and no tool
 // writes it, so an administrator who sets the attribute takes it over.
@@ -36,4 +36,4 @@ std::string our_standby_xpath(std::uint32_t node_id);
 // Whether any set of properties has no-quorum-policy=ignore, whatever its rule.
 bool ignores_quorum(const xml_node& cib);
 
-}  // namespace diskhb::model
+}  // namespace diskhb::pacemaker

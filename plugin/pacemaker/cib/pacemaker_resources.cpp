@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-namespace diskhb::model {
+namespace diskhb::pacemaker {
 namespace {
 
 constexpr const char* is_failure = "contains(@id,'_last_failure_')";
@@ -40,8 +40,8 @@ std::string shown_as(const std::string& resource) {
     return fmt::format("resources//resource[@id='{0}' or starts-with(@id,'{0}:')]", resource);
 }
 
-rules::last_action::kind kind_of(const xml_node& operation) {
-    using enum rules::last_action::kind;
+last_action::kind kind_of(const xml_node& operation) {
+    using enum last_action::kind;
     const auto name = operation["operation"];
     const bool is_pending = operation["op-status"] == "-1";
     // 8 is OCF_RUNNING_PROMOTED.
@@ -59,8 +59,8 @@ rules::last_action::kind kind_of(const xml_node& operation) {
 
 }  // namespace
 
-std::vector<rules::last_action> last_actions_in(const xml_node& cib, std::uint32_t node_id) {
-    std::vector<rules::last_action> found;
+std::vector<last_action> last_actions_in(const xml_node& cib, std::uint32_t node_id) {
+    std::vector<last_action> found;
     for (const xml_node& each :
          cib.all(resources_on(node_id) + "[@class!='stonith'][not(@provider='diskhb')]/lrm_rsc_op"
                                          "[@id=concat(../@id,'_last_0')]")) {
@@ -80,8 +80,8 @@ std::multimap<std::string, std::string> virtual_addresses_in(const xml_node& cib
     return found;
 }
 
-rules::resource_place place_of_address(const xml_node& state, const std::string& resource,
-                                       std::uint32_t node_id) {
+resource_place place_of_address(const xml_node& state, const std::string& resource,
+                                std::uint32_t node_id) {
     const auto managed = fmt::format(
         "resources//resource[@id='{}'][contains(@resource_agent,'IPaddr')][@managed='true']",
         resource);
@@ -90,9 +90,9 @@ rules::resource_place place_of_address(const xml_node& state, const std::string&
             state.has(fmt::format("{}[@id!='{}']", runs, node_id))};
 }
 
-std::vector<rules::open_operation> open_operations_in(const xml_node& state, const xml_node& cib,
-                                                      std::uint32_t node_id) {
-    std::vector<rules::open_operation> found;
+std::vector<open_operation> open_operations_in(const xml_node& state, const xml_node& cib,
+                                               std::uint32_t node_id) {
+    std::vector<open_operation> found;
     for (const xml_node& each : cib.all(fmt::format(
              "{}/lrm_rsc_op[@operation='start' or @operation='stop'][@op-status='-1' or {}]",
              resources_on(node_id), is_failure))) {
@@ -115,14 +115,14 @@ std::vector<rules::open_operation> open_operations_in(const xml_node& state, con
     return found;
 }
 
-std::vector<std::string> cleanup_command(const xml_node& cib, const rules::cleanup_order& order,
+std::vector<std::string> cleanup_command(const xml_node& cib, const cleanup_order& order,
                                          std::uint32_t node_id) {
-    if (order.kind == rules::cleanup_kind::fail_count) {
+    if (order.kind == cleanup_kind::fail_count) {
         return {"attrd_updater", "--delete", "--name", fail_count_of(order.resource)};
     }
     std::vector<std::string> words{
         "crm_resource", "--cleanup",
-        "--operation",  order.kind == rules::cleanup_kind::stop ? "stop" : "start",
+        "--operation",  order.kind == cleanup_kind::stop ? "stop" : "start",
         "--resource",   order.resource,
         "--node",       node_name_in(cib, node_id)};
     // --force spares the other members of a group, but would find only one instance of a clone.
@@ -139,4 +139,4 @@ std::string node_name_in(const xml_node& cib, std::uint32_t node_id) {
     return names.empty() ? fmt::format("node {}", node_id) : names.front();
 }
 
-}  // namespace diskhb::model
+}  // namespace diskhb::pacemaker

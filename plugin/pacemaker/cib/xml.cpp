@@ -4,7 +4,7 @@
 #include <libxml/parser.h>
 #include <libxml/xpath.h>
 
-namespace diskhb::model {
+namespace diskhb::pacemaker {
 namespace {
 
 const xmlChar* xml_text(const char* text) { return reinterpret_cast<const xmlChar*>(text); }
@@ -71,4 +71,4 @@ std::string xml_node::text_without(const std::string& xpath) const {
     return taken(text);
 }
 
-}  // namespace diskhb::model
+}  // namespace diskhb::pacemaker

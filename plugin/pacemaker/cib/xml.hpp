@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace diskhb::model {
+namespace diskhb::pacemaker {
 
 class xml_node {
   public:
@@ -28,4 +28,4 @@ class xml_node {
     std::shared_ptr<void> node_;  // an xmlNode, which keeps its document
 };
 
-}  // namespace diskhb::model
+}  // namespace diskhb::pacemaker

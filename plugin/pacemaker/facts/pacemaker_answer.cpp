@@ -69,7 +69,7 @@ std::string fencing_text(const control::fencing_status& fencing) {
                             each.action, each.target, each.by.empty() ? "" : " by " + each.by,
                             state_text(each.state, each.state == "completed", 0),
                             each.reason.empty() ? "" : " (" + each.reason + ")",
-                            rules::is_ours(each) ? "diskhb" : each.client, each.origin);
+                            pacemaker::is_ours(each) ? "diskhb" : each.client, each.origin);
     }
     return text;
 }

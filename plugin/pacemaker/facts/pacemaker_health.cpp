@@ -22,7 +22,7 @@ constexpr int not_connected = 102;  // CRM_EX_DISCONNECT
 
 std::string problem_in(const std::string& crm_mon_xml) {
     std::set<std::string> problems;
-    const model::xml_node root(crm_mon_xml);
+    const pacemaker::xml_node root(crm_mon_xml);
     for (const auto& tag : root.all("//resource")) {
         for (const auto& [state, words] :
              {std::pair("failed", "has failed"), std::pair("blocked", "is blocked")}) {
@@ -45,7 +45,7 @@ finding health_of(const daemon::program_result& crm_mon) {
         return {note, crm_mon.exit_code == not_installed ? "is not installed here"
                                                          : "is not running here"};
     }
-    if (crm_mon.exit_code != 0 || !model::xml_node(crm_mon.output).has("//summary")) {
+    if (crm_mon.exit_code != 0 || !pacemaker::xml_node(crm_mon.output).has("//summary")) {
         return {unknown, fmt::format("cannot check for failed resources: crm_mon: {}",
                                      crm_mon.problem.empty() ? "no status" : crm_mon.problem)};
     }

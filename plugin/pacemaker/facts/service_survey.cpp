@@ -11,7 +11,7 @@
 #include "plugin/pacemaker/cib/xml.hpp"
 #include "plugin/pacemaker/findings/cib.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::pacemaker {
 namespace {
 
 std::set<std::string> actions_in(const std::string& simulation) {
@@ -31,7 +31,7 @@ std::set<std::string> actions_in(const std::string& simulation) {
 // They count on whichever node they are now.
 void add_virtual_ips(const std::string& cib, net::host_network& host) {
     const auto present = host.addresses;
-    for (const std::string& text : model::xml_node(cib).values(
+    for (const std::string& text : xml_node(cib).values(
              "//primitive[starts-with(@type,'IPaddr')]/*/nvpair[@name='ip']/@value")) {
         const auto address = net::parse_ip_address(text).value_or(net::ip_address());
         const auto beside = std::ranges::find_if(present, [&](const auto& each) {
@@ -46,8 +46,8 @@ void add_virtual_ips(const std::string& cib, net::host_network& host) {
 
 }  // namespace
 
-net::network_use survey_network_use(const host_config& config, const corosync::link_report& links,
-                                    const std::string& cib) {
+net::network_use survey_network_use(const cli::host_config& config,
+                                    const corosync::link_report& links, const std::string& cib) {
     net::netlink kernel;
     kernel.limit_waiting(std::chrono::seconds(2), std::chrono::seconds(4));
     unsigned rings = 0;
@@ -64,7 +64,7 @@ bool is_pacemaker_running() {
 }
 
 std::string effect_of_deleting_rules(const std::string& cib) {
-    const model::xml_node root(cib);
+    const xml_node root(cib);
     if (!root.has(former_rules_xpath)) {
         return {};
     }
@@ -83,4 +83,4 @@ std::string effect_of_deleting_rules(const std::string& cib) {
     return fmt::format("{}", fmt::join(added, "; "));
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::pacemaker

@@ -8,11 +8,11 @@
 #include "plugin/corosync/link_states.hpp"
 #include "plugin/net/network_use.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::pacemaker {
 
 // As diskhbd would judge it now.
-net::network_use survey_network_use(const host_config& config, const corosync::link_report& links,
-                                    const std::string& cib);
+net::network_use survey_network_use(const cli::host_config& config,
+                                    const corosync::link_report& links, const std::string& cib);
 
 // Needs no permission.
 bool is_pacemaker_running();
@@ -21,4 +21,4 @@ bool is_pacemaker_running();
 // empty.
 std::string effect_of_deleting_rules(const std::string& cib);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::pacemaker

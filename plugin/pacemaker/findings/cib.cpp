@@ -10,7 +10,7 @@
 
 #include "plugin/pacemaker/cib/pacemaker_nodes.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::pacemaker {
 namespace {
 
 bool is_false(const std::string& value) {
@@ -19,7 +19,7 @@ bool is_false(const std::string& value) {
 }
 
 // `prefixes`: of the agents' node attributes.
-std::string first_dependant(const model::xml_node& cib, const std::vector<std::string>& ids,
+std::string first_dependant(const xml_node& cib, const std::vector<std::string>& ids,
                             const std::vector<std::string>& prefixes) {
     const auto former = cib.values(std::string(former_rules_xpath) + "/@id");
     const auto has_prefix = [](const auto& name, const auto& prefix) {
@@ -40,7 +40,7 @@ std::string first_dependant(const model::xml_node& cib, const std::vector<std::s
 }  // namespace
 
 cib_agents agents_in(const std::string& cib, bool only_of_quorum) {
-    const model::xml_node root(cib);
+    const xml_node root(cib);
     std::string is_ours = "@provider='diskhb'";
     std::vector<std::string> prefixes = {"diskhb-", "#health-diskhb"};
     if (only_of_quorum) {
@@ -70,23 +70,23 @@ cib_agents agents_in(const std::string& cib, bool only_of_quorum) {
 }
 
 std::string property_against_stonith(const std::string& cib) {
-    const auto [name, value] = model::fencing_property(model::xml_node(cib), "enabled", true);
+    const auto [name, value] = fencing_property(xml_node(cib), "enabled", true);
     return is_false(value) ? name : "";
 }
 
 std::vector<std::string> fence_agents_in(const std::string& cib) {
-    return model::xml_node(cib).values("//resources//*[@class='stonith']/@type");
+    return xml_node(cib).values("//resources//*[@class='stonith']/@type");
 }
 
 bool has_fencing(const std::string& cib) {
-    const auto watchdog = model::fencing_property(model::xml_node(cib), "watchdog-timeout", true);
+    const auto watchdog = fencing_property(xml_node(cib), "watchdog-timeout", true);
     return property_against_stonith(cib).empty() &&
            (!fence_agents_in(cib).empty() || std::atoi(watchdog.second.c_str()) != 0);
 }
 
 bool may_run_without_quorum(const std::string& cib) {
-    const model::xml_node root(cib);
-    return model::ignores_quorum(root) ||
+    const xml_node root(cib);
+    return ignores_quorum(root) ||
            root.has(
                "//crm_config//nvpair[@name='no-quorum-policy']"
                "[translate(@value,'FREZ','frez')='freeze']") ||
@@ -95,4 +95,4 @@ bool may_run_without_quorum(const std::string& cib) {
                "[not(descendant-or-self::primitive[@provider='diskhb' or @class='stonith'])]");
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::pacemaker

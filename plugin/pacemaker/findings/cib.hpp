@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace diskhb::cli {
+namespace diskhb::pacemaker {
 
 // The constraint that keeps our clones off Remote nodes.
 inline constexpr const char* placement_id = "diskhb-cluster-nodes";
@@ -39,4 +39,4 @@ bool has_fencing(const std::string& cib);
 // Whether a resource, other than ours or a fence device, can stay on a node that has lost quorum.
 bool may_run_without_quorum(const std::string& cib);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::pacemaker

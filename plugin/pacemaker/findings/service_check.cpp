@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-namespace diskhb::health {
+namespace diskhb::pacemaker {
 
 std::vector<finding> service_notes(const control::services_status& services) {
     const auto why = services.no_evidence.value_or("");
@@ -38,4 +38,4 @@ std::vector<finding> check_idle_keys(const cli::host_config& config) {
     return found;
 }
 
-}  // namespace diskhb::health
+}  // namespace diskhb::pacemaker

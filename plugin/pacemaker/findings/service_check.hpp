@@ -6,7 +6,7 @@
 #include "plugin/config/host_config.hpp"
 #include "plugin/control/finding.hpp"
 
-namespace diskhb::health {
+namespace diskhb::pacemaker {
 
 // What the owner should know about the closing of the ring. These never lower the level.
 std::vector<finding> service_notes(const control::services_status& services);
@@ -16,4 +16,4 @@ std::vector<std::string> idle_keys_in(const cli::host_config& config);
 // A note for each of them, and for services = "auto".
 std::vector<finding> check_idle_keys(const cli::host_config& config);
 
-}  // namespace diskhb::health
+}  // namespace diskhb::pacemaker

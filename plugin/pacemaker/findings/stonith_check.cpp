@@ -3,11 +3,11 @@
 
 #include "plugin/pacemaker/findings/cib.hpp"
 
-namespace diskhb::health {
+namespace diskhb::pacemaker {
 
 // Only advice: the owner has chosen it, and is no worse off than without diskhb.
 std::optional<finding> check_stonith(const std::string& cib) {
-    const auto property = cli::property_against_stonith(cib);
+    const auto property = property_against_stonith(cib);
     if (property.empty()) {
         return std::nullopt;
     }
@@ -17,4 +17,4 @@ std::optional<finding> check_stonith(const std::string& cib) {
                    "add a fence device, and set " + property + "=true", fencing_subject};
 }
 
-}  // namespace diskhb::health
+}  // namespace diskhb::pacemaker

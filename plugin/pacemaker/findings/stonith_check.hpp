@@ -6,7 +6,7 @@
 
 #include "plugin/control/finding.hpp"
 
-namespace diskhb::health {
+namespace diskhb::pacemaker {
 
 // The status shows findings with this subject, although they leave the level as it is.
 inline constexpr const char* fencing_subject = "fencing";
@@ -14,4 +14,4 @@ inline constexpr const char* fencing_subject = "fencing";
 // For a cluster whose services follow the network.
 std::optional<finding> check_stonith(const std::string& cib);
 
-}  // namespace diskhb::health
+}  // namespace diskhb::pacemaker

@@ -5,7 +5,7 @@
 
 #include "plugin/pacemaker/findings/cib.hpp"
 
-namespace diskhb::health {
+namespace diskhb::pacemaker {
 namespace {
 
 finding warning_of(std::string text, std::string fix, const char* subject = "network") {
@@ -16,13 +16,13 @@ finding warning_of(std::string text, std::string fix, const char* subject = "net
 
 // With two_node, each node keeps its quorum when the ring closes.
 std::optional<finding> fence_race_warning(const corosync::corosync_conf& conf,
-                                          const ringd::path_rules& rules, const std::string& cib) {
-    if (rules.services == ringd::service_rule::stay || conf.nodes.size() != 2 ||
-        conf.find("quorum.two_node") != "1" || rules.arbiter != ringd::quorum_arbiter::none ||
-        rules.tie_winner != 0 || !cli::property_against_stonith(cib).empty()) {
+                                          const config::path_rules& rules, const std::string& cib) {
+    if (rules.services == config::service_rule::stay || conf.nodes.size() != 2 ||
+        conf.find("quorum.two_node") != "1" || rules.arbiter != config::quorum_arbiter::none ||
+        rules.tie_winner != 0 || !property_against_stonith(cib).empty()) {
         return std::nullopt;
     }
-    const auto agents = cli::fence_agents_in(cib);
+    const auto agents = fence_agents_in(cib);
     const auto has = [&](const char* type) { return std::ranges::count(agents, type) != 0; };
     if (has("fence_heuristics_ping")) {
         return std::nullopt;
@@ -74,4 +74,4 @@ finding former_rules_warning(const std::string& effect) {
         effect.empty() ? run_setup_text : "set a resource-stickiness, and run this again");
 }
 
-}  // namespace diskhb::health
+}  // namespace diskhb::pacemaker

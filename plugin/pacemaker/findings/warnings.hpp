@@ -12,12 +12,12 @@
 #include "plugin/control/finding.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
 
-namespace diskhb::health {
+namespace diskhb::pacemaker {
 
 // For two nodes under Pacemaker that could each fence the other when the ring closes. `cib` is
 // empty if it is unknown.
 std::optional<finding> fence_race_warning(const corosync::corosync_conf& conf,
-                                          const ringd::path_rules& rules, const std::string& cib);
+                                          const config::path_rules& rules, const std::string& cib);
 
 // For two nodes of which neither has quorum alone.
 std::optional<finding> pair_warning(const corosync::corosync_conf& conf);
@@ -32,4 +32,4 @@ finding stopped_unit_warning();
 // without them; empty if that is nothing, or unknown.
 finding former_rules_warning(const std::string& effect);
 
-}  // namespace diskhb::health
+}  // namespace diskhb::pacemaker

@@ -7,7 +7,7 @@
 
 #include "base/printable.hpp"
 
-namespace diskhb::rules {
+namespace diskhb::pacemaker {
 namespace {
 
 using control::episode;
@@ -321,4 +321,4 @@ void action_episodes::forget(std::int64_t now_ms) {
     }
 }
 
-}  // namespace diskhb::rules
+}  // namespace diskhb::pacemaker

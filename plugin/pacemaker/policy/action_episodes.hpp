@@ -10,7 +10,7 @@
 #include "plugin/control/episode.hpp"
 #include "plugin/control/pacemaker_status.hpp"
 
-namespace diskhb::rules {
+namespace diskhb::pacemaker {
 
 // Whether a node of version 0.6.0 has asked for it, at the deadline of its standby.
 bool is_ours(const control::fencing_event& event);
@@ -89,4 +89,4 @@ class action_episodes {
     std::map<std::uint32_t, control::episode> before_retry_;  // failed fencings, by node
 };
 
-}  // namespace diskhb::rules
+}  // namespace diskhb::pacemaker

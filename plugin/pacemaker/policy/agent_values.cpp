@@ -5,7 +5,7 @@
 #include <sstream>
 #include <string_view>
 
-namespace diskhb::rules {
+namespace diskhb::pacemaker {
 namespace {
 
 // An event begins when a value leaves `sound`, and ends when it returns.
@@ -121,4 +121,4 @@ std::vector<agent_event> events_between(agent_kind kind, const value_map& before
     return events;
 }
 
-}  // namespace diskhb::rules
+}  // namespace diskhb::pacemaker

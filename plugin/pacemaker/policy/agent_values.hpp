@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace diskhb::rules {
+namespace diskhb::pacemaker {
 
 enum class agent_kind { ring, quorum, copy };
 const char* name_of(agent_kind kind);
@@ -31,4 +31,4 @@ struct agent_event {
 std::vector<agent_event> events_between(agent_kind kind, const value_map& before,
                                         const value_map& after);
 
-}  // namespace diskhb::rules
+}  // namespace diskhb::pacemaker

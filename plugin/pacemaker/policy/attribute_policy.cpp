@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace diskhb::rules {
+namespace diskhb::pacemaker {
 namespace {
 
 long long number_in(const std::string& text) { return std::strtoll(text.c_str(), nullptr, 10); }
@@ -211,4 +211,4 @@ bool attribute_policy::has_lasted(const std::string& name, time duration) const 
     return read_at_ && seen_.contains(name) && *read_at_ - seen_.at(name).at >= duration;
 }
 
-}  // namespace diskhb::rules
+}  // namespace diskhb::pacemaker

@@ -10,7 +10,7 @@
 
 #include "plugin/pacemaker/policy/agent_values.hpp"
 
-namespace diskhb::rules {
+namespace diskhb::pacemaker {
 
 // What the CIB has of an agent on this node.
 struct agent_in_cib {
@@ -87,4 +87,4 @@ class attribute_policy {
     time watched_until_{0};
 };
 
-}  // namespace diskhb::rules
+}  // namespace diskhb::pacemaker

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace diskhb::rules {
+namespace diskhb::pacemaker {
 namespace {
 
 // Each cleanup interrupts what Pacemaker is doing, and can itself move a resource back. So those
@@ -74,4 +74,4 @@ std::vector<cleanup_order> outage_cleanup::sweep(std::vector<open_operation> fou
     return orders;
 }
 
-}  // namespace diskhb::rules
+}  // namespace diskhb::pacemaker

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace diskhb::rules {
+namespace diskhb::pacemaker {
 
 // A start or a stop that has failed, or still runs. Times count from the epoch, as in the CIB.
 struct open_operation {
@@ -60,4 +60,4 @@ class outage_cleanup {
     time round_at_{0};
 };
 
-}  // namespace diskhb::rules
+}  // namespace diskhb::pacemaker

@@ -7,7 +7,7 @@
 
 #include "plugin/paths/policy/network_outlook.hpp"
 
-namespace diskhb::rules {
+namespace diskhb::pacemaker {
 
 class pause_watch {
   public:
@@ -17,7 +17,7 @@ class pause_watch {
     static constexpr std::chrono::seconds patience{60};
 
     // `changes` counts those of the CIB.
-    bool step(unsigned long changes, const network_outlook& outlook, time now) {
+    bool step(unsigned long changes, const paths::network_outlook& outlook, time now) {
         if (std::exchange(changes_, changes) != changes) {
             restless_since_ = now - changed_at_ >= pause ? now : restless_since_;
             changed_at_ = now;
@@ -33,8 +33,8 @@ class pause_watch {
     unsigned long changes_ = 0;
     time changed_at_{0};
     time restless_since_{0};
-    network_outlook outlook_;
+    paths::network_outlook outlook_;
     time settles_at_{0};
 };
 
-}  // namespace diskhb::rules
+}  // namespace diskhb::pacemaker

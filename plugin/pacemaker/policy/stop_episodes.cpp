@@ -5,7 +5,7 @@
 
 #include <utility>
 
-namespace diskhb::rules {
+namespace diskhb::pacemaker {
 
 void stop_episodes::step(std::uint32_t own_id, std::span<const last_action> actions,
                          std::int64_t now_ms) {
@@ -52,4 +52,4 @@ void stop_episodes::add(std::uint32_t own_id, const std::string& resource, std::
     }
 }
 
-}  // namespace diskhb::rules
+}  // namespace diskhb::pacemaker

@@ -8,7 +8,7 @@
 
 #include "plugin/control/episode.hpp"
 
-namespace diskhb::rules {
+namespace diskhb::pacemaker {
 
 // The CIB has only the latest action of a resource on a node.
 struct last_action {
@@ -38,4 +38,4 @@ class stop_episodes {
     std::vector<control::episode> episodes_;
 };
 
-}  // namespace diskhb::rules
+}  // namespace diskhb::pacemaker

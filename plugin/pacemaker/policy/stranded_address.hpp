@@ -3,7 +3,7 @@
 // but leaves the address. It would be on two nodes when the interface returns. Pure functions.
 #pragma once
 
-namespace diskhb::rules {
+namespace diskhb::pacemaker {
 
 // As Pacemaker sees a resource.
 struct resource_place {
@@ -24,4 +24,4 @@ constexpr address_fate fate_of_address(const resource_place& place, bool is_stra
     return place.is_managed && is_abandoned ? address_fate::remove : address_fate::watch;
 }
 
-}  // namespace diskhb::rules
+}  // namespace diskhb::pacemaker

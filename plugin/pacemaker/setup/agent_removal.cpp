@@ -8,9 +8,9 @@
 #include "plugin/pacemaker/cib/xml.hpp"
 #include "plugin/pacemaker/findings/cib.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::pacemaker {
 
-std::vector<setup_action> delete_agents(const plan_facts& input, bool is_all) {
+std::vector<plan::setup_action> delete_agents(const plan::plan_facts& input, bool is_all) {
     const auto agents = agents_in(input.pacemaker.cib, !is_all);
     if (!agents.dependant.empty()) {
         const bool has_pcs = input.host.programs.contains("pcs") && input.wish.shell != "crm";
@@ -20,7 +20,7 @@ std::vector<setup_action> delete_agents(const plan_facts& input, bool is_all) {
                         "of diskhb; delete it first: {1} delete {0}",
                         printable(agents.dependant), has_pcs ? "pcs constraint" : "crm configure"));
     }
-    std::vector<setup_action> actions;
+    std::vector<plan::setup_action> actions;
     for (const auto& id : agents.primitives) {
         actions.push_back({{"crm_resource", "--resource", id, "--meta", "--set-parameter",
                             "target-role", "--parameter-value", "Stopped", "--force"}});
@@ -53,11 +53,11 @@ std::vector<setup_action> delete_agents(const plan_facts& input, bool is_all) {
     }
     // A standby of version 0.6.0, whose node may run no unit that would end it.
     if (const auto ours = fmt::format(
-            "//transient_attributes/*/nvpair[@name='standby'][@value='{}']", model::our_standby);
-        is_all && model::xml_node(input.pacemaker.cib).has(ours)) {
+            "//transient_attributes/*/nvpair[@name='standby'][@value='{}']", our_standby);
+        is_all && xml_node(input.pacemaker.cib).has(ours)) {
         remove(ours);
     }
     return actions;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::pacemaker

@@ -4,10 +4,10 @@
 
 #include "plugin/plan/plan.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::pacemaker {
 
 // All of them, or only the agent of the quorum disk. Throws setup_error(exit_unsafe) if a resource
 // of the owner's depends on one.
-std::vector<setup_action> delete_agents(const plan_facts& input, bool is_all);
+std::vector<plan::setup_action> delete_agents(const plan::plan_facts& input, bool is_all);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::pacemaker

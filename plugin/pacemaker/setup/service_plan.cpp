@@ -8,12 +8,12 @@
 #include "plugin/pacemaker/setup/wanted_services.hpp"
 #include "plugin/ring/setup/wanted_rings.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::pacemaker {
 namespace {
 
 // Nodes that do not act as a team may all have found that it is missing.
-setup_action create_in_cib(const std::string& scope, const std::string& xml,
-                           const std::string& xpath) {
+plan::setup_action create_in_cib(const std::string& scope, const std::string& xml,
+                                 const std::string& xpath) {
     return {.command = {"cibadmin", "--create", "--scope", scope, "--xml-text", xml},
             .is_done_if = {"cibadmin", "--query", "--xpath", xpath}};
 }
@@ -29,7 +29,7 @@ constexpr clone_location off_remote_nodes{placement_id, "never", "-INFINITY", "n
 constexpr clone_location on_cluster_nodes{admission_id, "always", "0", "eq"};
 
 // A pattern lets it exist before the clones, which would fail on a Remote node at once.
-setup_action create_location(const clone_location& where) {
+plan::setup_action create_location(const clone_location& where) {
     const auto xml = fmt::format(
         R"(<rsc_location id="{0}" rsc-pattern="^diskhb-(ring|quorum)-clone$" resource-discovery="{1}">)"
         R"(<rule id="{0}-rule" score="{2}">)"
@@ -40,7 +40,7 @@ setup_action create_location(const clone_location& where) {
 }
 
 // The agents only watch, so a stop that fails is no reason to fence the node.
-setup_action create_agent(const std::string& type) {
+plan::setup_action create_agent(const std::string& type) {
     const auto xml = fmt::format(
         R"(<clone id="diskhb-{0}-clone"><primitive id="diskhb-{0}" class="ocf" provider="diskhb" type="{0}">)"
         R"({1}<operations><op id="diskhb-{0}-monitor" name="monitor" interval="10s" timeout="60s"/>)"
@@ -58,9 +58,9 @@ setup_action create_agent(const std::string& type) {
 
 double seconds_of(std::chrono::duration<double> time) { return time.count(); }
 
-word_list price_of_closing(const plan_facts& input, const ringd::path_rules& rules) {
+plan::word_list price_of_closing(const plan::plan_facts& input, const config::path_rules& rules) {
     const double wait_s = seconds_of(rules.token + rules.consensus);
-    word_list price{
+    plan::word_list price{
         fmt::format("If the network fails but clients still reach {}, nothing moves.",
                     input.master ? "the HA guests" : "the services"),
         fmt::format("If not, or in doubt, the ring shuts at once, and {} acts as today.",
@@ -70,13 +70,13 @@ word_list price_of_closing(const plan_facts& input, const ringd::path_rules& rul
         fmt::format(
             "If a port stays down after a reboot of the switch, the failover is {:.1f} s later.",
             wait_s)};
-    if (rules.arbiter == ringd::quorum_arbiter::disk && rules.all_votes() % 2 == 0) {
+    if (rules.arbiter == config::quorum_arbiter::disk && rules.all_votes() % 2 == 0) {
         price.emplace_back("If diskhb cannot tell which half the clients reach, both stay joined.");
     }
     return price;
 }
 
-word_list price_of_rule(const plan_facts& input, const ringd::path_rules& rules) {
+plan::word_list price_of_rule(const plan::plan_facts& input, const config::path_rules& rules) {
     if (!will_follow_network(input)) {
         return {"Services stay on a node that has lost its network."};
     }
@@ -91,18 +91,19 @@ word_list price_of_rule(const plan_facts& input, const ringd::path_rules& rules)
 
 }  // namespace
 
-bool deletes_former_rules(const plan_facts& input) {
+bool deletes_former_rules(const plan::plan_facts& input) {
     return input.pacemaker.runs && !input.wish.without_agents && will_follow_network(input) &&
            input.pacemaker.effect_of_rules.empty() &&
            agents_in(input.pacemaker.cib).has_former_rules;
 }
 
-setup_step agent_step(const plan_facts& input, const word_list& wanted, bool has_acted) {
+plan::setup_step agent_step(const plan::plan_facts& input, const plan::word_list& wanted,
+                            bool has_acted) {
     const auto present = agents_in(input.pacemaker.cib);
-    setup_step step{.what = present.types.empty() ? "create the resource agents"
-                                                  : "bring agents and rules up to date",
-                    .needs = precondition::protecting,
-                    .is_for_one = true};
+    plan::setup_step step{.what = present.types.empty() ? "create the resource agents"
+                                                        : "bring agents and rules up to date",
+                          .needs = plan::precondition::protecting,
+                          .is_for_one = true};
     if (!input.pacemaker.runs || input.wish.without_agents) {
         return step;
     }
@@ -119,7 +120,7 @@ setup_step agent_step(const plan_facts& input, const word_list& wanted, bool has
         step.actions.push_back(create_location(on_cluster_nodes));
     }
     // An agent that has failed to start is not tried again.
-    for (const auto& id : has_acted ? present.primitives : word_list()) {
+    for (const auto& id : has_acted ? present.primitives : plan::word_list()) {
         step.actions.push_back({{"crm_resource", "--cleanup", "--resource", id}, true});
     }
     if (deletes_former_rules(input)) {
@@ -133,15 +134,16 @@ setup_step agent_step(const plan_facts& input, const word_list& wanted, bool has
     return step;
 }
 
-void describe_services(const plan_facts& input, const ringd::path_rules& rules, setup_plan& plan) {
+void describe_services(const plan::plan_facts& input, const config::path_rules& rules,
+                       plan::setup_plan& plan) {
     if (changes_service_rule(input)) {
         std::ranges::move(price_of_rule(input, rules), std::back_inserter(plan.price));
-        if (const auto race = health::fence_race_warning(input.conf, rules, input.pacemaker.cib);
+        if (const auto race = fence_race_warning(input.conf, rules, input.pacemaker.cib);
             race && !input.master) {
             plan.notes.push_back(race->line());
         }
     } else if (planned_service_rule(input).empty() && plan.new_conf != input.conf_text &&
-               is_first_setup(input)) {
+               ring::is_first_setup(input)) {
         plan.price.emplace_back(
             "No node leaves with its network, unless a node has a virtual IP or a guest.");
         plan.price.emplace_back(
@@ -150,11 +152,11 @@ void describe_services(const plan_facts& input, const ringd::path_rules& rules, 
     if (input.pacemaker.runs && !input.wish.is_repair() && !input.wish.without_agents &&
         does_without_agents(input)) {
         plan.notes.push_back(
-            health::no_agents_warning("a node lacks the package diskhb-resource-agents").line());
+            no_agents_warning("a node lacks the package diskhb-resource-agents").line());
     }
     if (will_follow_network(input) && !input.pacemaker.effect_of_rules.empty()) {
-        plan.notes.push_back(health::former_rules_warning(input.pacemaker.effect_of_rules).line());
+        plan.notes.push_back(former_rules_warning(input.pacemaker.effect_of_rules).line());
     }
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::pacemaker

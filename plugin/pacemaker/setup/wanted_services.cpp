@@ -5,18 +5,18 @@
 #include "plugin/pacemaker/findings/cib.hpp"
 #include "plugin/ring/setup/wanted_rings.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::pacemaker {
 namespace {
 
-using ringd::service_rule;
+using config::service_rule;
 
-std::string service_rule_in(const host_config& config) {
+std::string service_rule_in(const cli::host_config& config) {
     return config.root["paths"]["services"].value_or(std::string());
 }
 
 // The value of `services` with which this file means the same to diskhbd without its idle keys.
 // Only a relay tells "move" from "close".
-std::string acting_rule_in(const host_config& config, bool has_relay) {
+std::string acting_rule_in(const cli::host_config& config, bool has_relay) {
     auto written = service_rule_in(config);
     if (written == name_of(service_rule::move)) {
         return has_relay ? written : name_of(service_rule::close);
@@ -27,17 +27,17 @@ std::string acting_rule_in(const host_config& config, bool has_relay) {
 
 }  // namespace
 
-bool has_manager(const plan_facts& input) {
+bool has_manager(const plan::plan_facts& input) {
     return input.pacemaker.runs || !input.pacemaker.cib.empty() || input.master;
 }
 
-bool has_declined_agents(const plan_facts& input) {
+bool has_declined_agents(const plan::plan_facts& input) {
     const bool is_noted = input.config.text.value_or("").find(no_agents_line) != std::string::npos;
     return (input.wish.without_agents || (is_noted && input.wish.is_repair())) &&
            agents_in(input.pacemaker.cib).types.empty();
 }
 
-std::string planned_service_rule(const plan_facts& input) {
+std::string planned_service_rule(const plan::plan_facts& input) {
     if (input.wish.asks_to_close) {
         return name_of(service_rule::close);
     }
@@ -56,22 +56,22 @@ std::string planned_service_rule(const plan_facts& input) {
     return name_of(service_rule::close);
 }
 
-bool changes_service_rule(const plan_facts& input) {
+bool changes_service_rule(const plan::plan_facts& input) {
     return planned_service_rule(input) != service_rule_in(input.config);
 }
 
-bool switches_service_rule(const plan_facts& input) {
-    return input.wish.asks_to_close && changes_service_rule(input) && !is_first_setup(input);
+bool switches_service_rule(const plan::plan_facts& input) {
+    return input.wish.asks_to_close && changes_service_rule(input) && !ring::is_first_setup(input);
 }
 
-bool will_follow_network(const plan_facts& input) {
+bool will_follow_network(const plan::plan_facts& input) {
     const auto rule = planned_service_rule(input);
     return !rule.empty() && rule != name_of(service_rule::stay);
 }
 
-bool does_without_agents(const plan_facts& input) {
+bool does_without_agents(const plan::plan_facts& input) {
     return will_follow_network(input) && agents_in(input.pacemaker.cib).types.empty() &&
            (!input.host.programs.contains("ocf:diskhb") || input.others.lack_agents);
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::pacemaker

@@ -18,8 +18,8 @@ std::int64_t unix_now_ms() {
     return std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
 }
 
-rules::action_memory former_actions() {
-    rules::action_memory memory;
+action_memory former_actions() {
+    action_memory memory;
     control::read_json(control::parse_json(content_of(action_memory_path)), memory);
     return memory;
 }
@@ -28,9 +28,9 @@ rules::action_memory former_actions() {
 // - fencing_requested (warning): Pacemaker or an administrator has asked for a fencing
 // - node_fenced (warning): a node was fenced; the text says at whose request
 // - fencing_failed (err): an attempt to fence a node has failed
-void log_news(spdlog::logger& log, const rules::action_news& news) {
+void log_news(spdlog::logger& log, const action_news& news) {
     namespace id = daemon::message_id;
-    using enum rules::action_event;
+    using enum action_event;
     switch (news.event) {
         case fencing_requested:
             return daemon::log_event(log, spdlog::level::warn, news.text, id::fencing_requested);
@@ -57,10 +57,9 @@ void action_reporter::step(const diskhbd_link* diskhbd) {
     const auto history = reader_.step();
     const std::int64_t now_ms = unix_now_ms();
     if (history || !episodes_.is_at_rest(now_ms)) {
-        const model::xml_node& cib = view_.latest().cib;
-        const rules::pacemaker_facts facts{view_.own_id(), model::node_names_in(cib),
-                                           model::members_in(cib)};
-        for (const rules::action_news& news :
+        const xml_node& cib = view_.latest().cib;
+        const pacemaker_facts facts{view_.own_id(), node_names_in(cib), members_in(cib)};
+        for (const action_news& news :
              episodes_.step(facts, history ? &*history : nullptr, now_ms)) {
             log_news(log_, news);
         }
@@ -68,7 +67,7 @@ void action_reporter::step(const diskhbd_link* diskhbd) {
     }
     if (const auto& latest = view_.latest();
         std::exchange(query_, latest.number) != latest.number) {
-        stops_.step(view_.own_id(), model::last_actions_in(latest.cib, view_.own_id()), now_ms);
+        stops_.step(view_.own_id(), last_actions_in(latest.cib, view_.own_id()), now_ms);
     }
     send(diskhbd);
 }

@@ -26,12 +26,12 @@ class action_reporter {
     spdlog::logger& log_;
     const pacemaker_view& view_;
     fencing_reader reader_;
-    rules::action_episodes episodes_;
-    rules::stop_episodes stops_;
+    action_episodes episodes_;
+    stop_episodes stops_;
     unsigned long query_ = 0;  // the last that stops_ has seen
     episode_sender sender_;
     moment contact_since_{0};  // with diskhbd, when all episodes were last sent
-    rules::action_memory remembered_;
+    action_memory remembered_;
     std::string memory_problem_;
 };
 

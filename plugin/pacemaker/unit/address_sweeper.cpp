@@ -47,15 +47,15 @@ void address_sweeper::settle(pacemaker_view& view, const net::interface_address&
                              bool is_stranded) {
     const auto address = net::to_string(found.address);
     const auto resource = view.latest().virtual_addresses.find(address)->second;
-    const model::xml_node* const state = view.follow({}) ? view.state() : nullptr;
+    const xml_node* const state = view.follow({}) ? view.state() : nullptr;
     if (state == nullptr) {
         return;
     }
-    const auto fate = rules::fate_of_address(
-        model::place_of_address(*state, resource, view.own_id()), is_stranded);
-    if (fate == rules::address_fate::keep) {
+    const auto fate =
+        fate_of_address(place_of_address(*state, resource, view.own_id()), is_stranded);
+    if (fate == address_fate::keep) {
         watched_until_.erase(found.address);
-    } else if (fate == rules::address_fate::remove &&
+    } else if (fate == address_fate::remove &&
                kernel_.remove_address(found.interface_index, found.address, found.prefix_bits) ==
                    0) {
         log_.warn("deleted {} from {}, since the resource {} would leave it there", address,

@@ -7,7 +7,7 @@
 
 namespace diskhb::pacemaker {
 
-bool is_started(const model::agent_resource& resource) {
+bool is_started(const agent_resource& resource) {
     std::error_code error;
     return std::filesystem::exists(fmt::format("/run/resource-agents/diskhb-{}-{}.state",
                                                name_of(resource.agent.kind), resource.instance),

@@ -6,7 +6,7 @@
 
 namespace diskhb::pacemaker {
 
-bool is_started(const model::agent_resource& resource);
+bool is_started(const agent_resource& resource);
 // Has the line that the monitor reports.
 std::string result_path(const std::string& instance);
 

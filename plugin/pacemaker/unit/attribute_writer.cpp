@@ -16,14 +16,12 @@
 namespace diskhb::pacemaker {
 namespace {
 
-using rules::agent_kind;
-
 // diskhb waits 5 s for Corosync, and as long for a daemon.
 constexpr std::chrono::seconds reading_timeout{20};
 constexpr std::chrono::seconds write_patience{1};
 
 // spdlog has no priority "notice".
-void log_as_agent(spdlog::logger& log, agent_kind kind, const rules::agent_event& event) {
+void log_as_agent(spdlog::logger& log, agent_kind kind, const agent_event& event) {
     if (daemon::is_journal(STDERR_FILENO)) {
         const auto identifier = fmt::format("diskhb-{}", name_of(kind));
         (void)sd_journal_send("MESSAGE=%s", printable(event.text).c_str(), "MESSAGE_ID=%s",
@@ -48,7 +46,7 @@ attribute_writer::attribute_writer(boost::asio::io_context& loop, spdlog::logger
     }
 }
 
-void attribute_writer::step(const rules::network_outlook& outlook) {
+void attribute_writer::step(const paths::network_outlook& outlook) {
     collect_writes();
     if (std::exchange(snapshot_number_, view_.latest().number) != view_.latest().number) {
         follow_configuration();
@@ -80,20 +78,20 @@ void attribute_writer::follow_configuration() {
     for (auto& [key, set] : sets_) {
         set.resources.clear();
     }
-    for (const model::agent_resource& each : view_.latest().agents) {
+    for (const agent_resource& each : view_.latest().agents) {
         sets_[{each.agent.kind, each.agent.prefix}].resources.push_back(each);
     }
     for (auto& [key, set] : sets_) {
         if (set.resources.empty()) {
             set.agent = {key.first, key.second};
-            set.agent.written = model::written_attributes(view_.latest().cib, view_.own_id(),
-                                                          key.first, key.second);
+            set.agent.written =
+                written_attributes(view_.latest().cib, view_.own_id(), key.first, key.second);
         }
     }
 }
 
 bool attribute_writer::step(attribute_set& set, bool is_idle) {
-    rules::agent_situation situation{.is_idle = is_idle};
+    agent_situation situation{.is_idle = is_idle};
     if (!set.resources.empty()) {
         std::stable_partition(set.resources.begin(), set.resources.end(), is_started);
         set.agent = set.resources.front().agent;
@@ -101,8 +99,7 @@ bool attribute_writer::step(attribute_set& set, bool is_idle) {
         situation.is_active = is_active(set);
         situation.is_cut_off =
             set.agent.kind == agent_kind::ring &&
-            daemon::read_network_record(socket.empty() ? control_socket_default : socket)
-                .is_cut_off;
+            host::read_network_record(socket.empty() ? control_socket_default : socket).is_cut_off;
     }
     if (!situation.is_active) {
         set.reading.reset();
@@ -111,7 +108,7 @@ bool attribute_writer::step(attribute_set& set, bool is_idle) {
     }
     const auto decision = set.policy.step(set.agent, situation, this_moment());
     std::ranges::for_each(decision.writes, [this](const auto& each) { write(each); });
-    for (const model::agent_resource& each : set.resources) {
+    for (const agent_resource& each : set.resources) {
         leave_result(each.instance, decision.result);
     }
     if (decision.needs_reading && !set.reading) {
@@ -135,14 +132,14 @@ bool attribute_writer::is_active(const attribute_set& set) const {
 void attribute_writer::take_reading(attribute_set& set) {
     const auto result = set.reading ? set.reading->finish() : daemon::program_result();
     set.reading.reset();
-    const auto values = rules::values_in(result.problem.empty() ? result.output : "");
-    for (const rules::agent_event& event : set.policy.take(values, set.agent, this_moment())) {
+    const auto values = values_in(result.problem.empty() ? result.output : "");
+    for (const agent_event& event : set.policy.take(values, set.agent, this_moment())) {
         log_as_agent(log_, set.agent.kind, event);
     }
 }
 
 // Only --update-both changes the dampening of an attribute that exists.
-void attribute_writer::write(const rules::attribute_write& order) {
+void attribute_writer::write(const attribute_write& order) {
     const std::vector<std::string> words{
         "attrd_updater", "--name=" + order.attribute,
         fmt::format("--delay={}ms", order.delay.count()),

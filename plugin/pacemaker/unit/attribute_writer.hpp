@@ -16,7 +16,7 @@ class attribute_writer {
   public:
     attribute_writer(boost::asio::io_context& loop, spdlog::logger& log, pacemaker_view& view);
 
-    void step(const rules::network_outlook& outlook);
+    void step(const paths::network_outlook& outlook);
     // For a short time only, since the loop turns quickly meanwhile.
     bool is_writing() const;
     bool is_reading() const;
@@ -24,9 +24,9 @@ class attribute_writer {
   private:
     // All resources of one agent with the same prefix, of which a node runs one at most.
     struct attribute_set {
-        std::vector<model::agent_resource> resources;  // none after they have been deleted
-        rules::agent_in_cib agent;
-        rules::attribute_policy policy;
+        std::vector<agent_resource> resources;  // none after they have been deleted
+        agent_in_cib agent;
+        attribute_policy policy;
         std::optional<tool_run> reading;
     };
 
@@ -35,16 +35,16 @@ class attribute_writer {
     bool step(attribute_set& set, bool is_idle);
     bool is_active(const attribute_set& set) const;
     void take_reading(attribute_set& set);
-    void write(const rules::attribute_write& order);
+    void write(const attribute_write& order);
     void collect_writes();
     void leave_result(const std::string& instance, const std::optional<std::string>& result);
 
     boost::asio::io_context& loop_;
     spdlog::logger& log_;
     pacemaker_view& view_;
-    rules::pause_watch pause_;
-    rules::network_outlook outlook_;
-    std::map<std::pair<rules::agent_kind, std::string>, attribute_set> sets_;
+    pause_watch pause_;
+    paths::network_outlook outlook_;
+    std::map<std::pair<agent_kind, std::string>, attribute_set> sets_;
     unsigned long snapshot_number_ = 0;
     bool needs_idle_ = false;
     std::list<tool_run> writes_;

@@ -103,7 +103,7 @@ class attributes_unit {
 
     void follow_configuration() {
         const auto& agents = view_.latest().agents;
-        const auto ring = std::ranges::find(agents, rules::agent_kind::ring,
+        const auto ring = std::ranges::find(agents, agent_kind::ring,
                                             [](const auto& each) { return each.agent.kind; });
         const auto socket = ring == agents.end() ? std::nullopt : std::optional(ring->socket);
         if (std::exchange(socket_, socket) == socket) {
@@ -124,10 +124,10 @@ class attributes_unit {
             return;
         }
         std::error_code error;
-        if (model::ignores_quorum(latest.cib)) {
-            std::filesystem::remove(rules::needs_quorum_mark, error);
-        } else if (!std::filesystem::exists(rules::needs_quorum_mark, error)) {
-            cli::write_record(rules::needs_quorum_mark, "no-quorum-policy is not ignore.");
+        if (ignores_quorum(latest.cib)) {
+            std::filesystem::remove(paths::needs_quorum_mark, error);
+        } else if (!std::filesystem::exists(paths::needs_quorum_mark, error)) {
+            cli::write_record(paths::needs_quorum_mark, "no-quorum-policy is not ignore.");
         }
     }
 
@@ -152,7 +152,7 @@ class attributes_unit {
     leftover_remover leftovers_;
     std::optional<std::string> socket_;
     std::optional<diskhbd_link> diskhbd_;  // while the cluster has the resource
-    rules::network_outlook outlook_;
+    paths::network_outlook outlook_;
     unsigned long policy_of_query_ = 0;
 };
 

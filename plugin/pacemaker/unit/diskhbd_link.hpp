@@ -19,7 +19,7 @@ class diskhbd_link {
 
     // Renews the outlook.
     void ask();
-    const rules::network_outlook& outlook() const noexcept { return outlook_; }
+    const paths::network_outlook& outlook() const noexcept { return outlook_; }
     // Changes when diskhbd has restarted, or answers again.
     moment answers_since() const noexcept { return answers_since_; }
     const std::string& socket() const noexcept { return socket_; }
@@ -33,7 +33,7 @@ class diskhbd_link {
     contact contact_ = contact::none;
     moment answers_since_{0};
     moment told_at_{0};
-    rules::network_outlook outlook_;
+    paths::network_outlook outlook_;
 };
 
 }  // namespace diskhb::pacemaker

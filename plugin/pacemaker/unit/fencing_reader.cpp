@@ -22,7 +22,7 @@ std::optional<std::vector<control::fencing_event>> fencing_reader::step() {
         if ((changes_read_ != changes || !connection_.is_open()) && this_moment() >= read_at_) {
             changes_read_ = changes;
             const char* const path = secure_getenv("PATH");
-            run_.emplace(loop_, model::fencing_history_command(path != nullptr ? path : "/usr/bin"),
+            run_.emplace(loop_, fencing_history_command(path != nullptr ? path : "/usr/bin"),
                          tool_timeout);
         }
         return std::nullopt;
@@ -30,7 +30,7 @@ std::optional<std::vector<control::fencing_event>> fencing_reader::step() {
     if (!run_->is_over()) {
         return std::nullopt;
     }
-    auto status = model::fencing_status_in(model::xml_node(run_->finish().output));
+    auto status = fencing_status_in(xml_node(run_->finish().output));
     run_.reset();
     bool has_failed = !status.connected;
     // The library has no timeout, so it is called only when the fencer has just answered.

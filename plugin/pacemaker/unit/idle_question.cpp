@@ -37,7 +37,7 @@ void idle_question::step(unsigned long changes) {
                  : std::clamp<moment>(2 * pause_, ask_again_after, ask_again_most);
 }
 
-bool idle_question::ask(const model::xml_node& cib, std::uint32_t own_id) {
+bool idle_question::ask(const xml_node& cib, std::uint32_t own_id) {
     if (runs_.empty() && this_moment() - answered_at_ >= pause_) {
         is_outdated_ = false;
         // A DC stays idle after a node's death or a split until Corosync has a new membership, and

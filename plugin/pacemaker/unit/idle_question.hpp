@@ -17,7 +17,7 @@ class idle_question {
     // Call it at each turn of the loop. `changes` counts those of the CIB.
     void step(unsigned long changes);
     // Returns false until the answer has come, so call it at each turn while that matters.
-    bool ask(const model::xml_node& cib, std::uint32_t own_id);
+    bool ask(const xml_node& cib, std::uint32_t own_id);
     bool is_open() const noexcept { return !runs_.empty(); }
 
   private:

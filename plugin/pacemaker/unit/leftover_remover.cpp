@@ -18,11 +18,11 @@ void leftover_remover::step(pacemaker_view& view, const diskhbd_link* diskhbd) {
     // The record outlasts the restart of diskhbd that an upgrade brings.
     const bool has_network = !view.latest().is_in_our_standby || diskhbd == nullptr ||
                              (diskhbd->outlook().nodes_on_ring == 0 &&
-                              !daemon::read_network_record(diskhbd->socket()).is_cut_off);
-    const model::xml_node& cib = view.latest().cib;
-    if (const auto standby = model::leftover_standby(cib, view.own_id(), has_network)) {
+                              !host::read_network_record(diskhbd->socket()).is_cut_off);
+    const xml_node& cib = view.latest().cib;
+    if (const auto standby = leftover_standby(cib, view.own_id(), has_network)) {
         remove(view, *standby, "the standby");
-    } else if (const auto delay = model::leftover_delay(cib); delay && view.is_idle()) {
+    } else if (const auto delay = leftover_delay(cib); delay && view.is_idle()) {
         remove(view, *delay, "the property transition-delay");
     }
 }

@@ -80,7 +80,7 @@ control::pacemakerd_status ask_pacemakerd() {
 // Honours the environment variable CIB_file, like Pacemaker's own tools.
 control::cib_status ask_cib(cib_connection& connection) {
     if (const auto text = connection.query()) {
-        return model::cib_status_in(model::xml_node(*text));
+        return cib_status_in(xml_node(*text));
     }
     control::cib_status result;
     result.error = connection.problem();
@@ -90,9 +90,8 @@ control::cib_status ask_cib(cib_connection& connection) {
 control::fencing_status ask_fencer() {
     constexpr std::chrono::seconds history_timeout{8};  // before this program's alarm
     const char* const path = secure_getenv("PATH");
-    const auto words = model::fencing_history_command(path != nullptr ? path : "/usr/bin");
-    return model::fencing_status_in(
-        model::xml_node(daemon::run_one({words}, history_timeout).output));
+    const auto words = fencing_history_command(path != nullptr ? path : "/usr/bin");
+    return fencing_status_in(xml_node(daemon::run_one({words}, history_timeout).output));
 }
 
 }  // namespace

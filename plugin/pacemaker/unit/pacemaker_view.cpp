@@ -10,7 +10,7 @@ namespace {
 constexpr std::chrono::seconds state_lasts{10};
 
 // Our attributes must not make a virtual IP wait for crm_mon once more.
-std::string without_reports(const model::xml_node& cib) {
+std::string without_reports(const xml_node& cib) {
     return cib.text_without(
         "/cib/@*[name()!='have-quorum' and name()!='dc-uuid']|/cib/status/*/transient_attributes/*/"
         "nvpair[not(contains('standby maintenance shutdown terminate',@name))]");
@@ -51,7 +51,7 @@ bool pacemaker_view::renew() {
     if (text && own_id_ == 0 && !id_run_) {
         id_run_.emplace(loop_, std::vector<std::string>{"crm_node", "--cluster-id"}, tool_timeout);
     }
-    const model::xml_node cib(text.value_or(""));
+    const xml_node cib(text.value_or(""));
     queried_at_ = this_moment();
     if (!state_ || queried_at_ - state_at_ > state_lasts || !state_->has("summary") ||
         without_reports(cib) != without_reports(latest_.cib)) {
@@ -60,17 +60,17 @@ bool pacemaker_view::renew() {
     is_known_ = own_id_ != 0 && cib.has("/cib/configuration");
     if (is_known_) {
         latest_ = {cib,
-                   model::agent_resources_in(cib, own_id_),
-                   model::is_in_standby(cib, own_id_),
-                   cib.has(model::our_standby_xpath(own_id_)),
-                   model::virtual_addresses_in(cib),
-                   model::former_degraded_results(cib, own_id_),
+                   agent_resources_in(cib, own_id_),
+                   is_in_standby(cib, own_id_),
+                   cib.has(our_standby_xpath(own_id_)),
+                   virtual_addresses_in(cib),
+                   former_degraded_results(cib, own_id_),
                    latest_.number + 1};
     }
     return is_known_;
 }
 
-const model::xml_node* pacemaker_view::state() {
+const xml_node* pacemaker_view::state() {
     if (!state_ && !state_run_) {
         state_at_ = this_moment();
         state_run_.emplace(

@@ -14,13 +14,13 @@ class pacemaker_view {
   public:
     // What each turn of the loop needs is read only once.
     struct snapshot {
-        model::xml_node cib{""};
-        std::vector<model::agent_resource> agents{};
+        xml_node cib{""};
+        std::vector<agent_resource> agents{};
         bool is_in_standby = false;  // this node, by anybody
         bool is_in_our_standby = false;
         std::multimap<std::string, std::string> virtual_addresses{};
-        std::vector<model::degraded_result> degraded{};  // on this node
-        unsigned long number = 0;                        // of the query
+        std::vector<degraded_result> degraded{};  // on this node
+        unsigned long number = 0;                 // of the query
     };
 
     explicit pacemaker_view(boost::asio::io_context& loop) : loop_(loop), idle_(loop) {}
@@ -35,7 +35,7 @@ class pacemaker_view {
     // Where the resources run, and which are managed, depends on rules that only Pacemaker's
     // scheduler knows, and its library is not for others. So this runs crm_mon after a change, and
     // returns null until a later turn.
-    const model::xml_node* state();
+    const xml_node* state();
     // See idle_question::ask().
     bool is_idle() { return idle_.ask(latest_.cib, own_id_); }
     bool is_asking() const noexcept { return id_run_ || state_run_ || idle_.is_open(); }
@@ -48,7 +48,7 @@ class pacemaker_view {
     boost::asio::io_context& loop_;
     cib_connection connection_{"diskhb-attributes", cib_use::follow_and_change};
     snapshot latest_;
-    std::optional<model::xml_node> state_;
+    std::optional<xml_node> state_;
     std::optional<tool_run> state_run_;
     bool has_state_just_come_ = false;
     idle_question idle_;

@@ -17,7 +17,7 @@ constexpr std::chrono::seconds cleanup_timeout{20};
 constexpr std::chrono::seconds forget_again_after{5};
 constexpr const char* outage_memory_path = "/run/diskhb-attributes/memory";
 
-std::optional<rules::outage_cleanup::outage> former_outage() {
+std::optional<outage_cleanup::outage> former_outage() {
     using std::chrono::seconds;
     std::istringstream words(content_of(outage_memory_path));
     std::uint32_t began = 0;
@@ -26,8 +26,8 @@ std::optional<rules::outage_cleanup::outage> former_outage() {
     if (!(words >> began >> nodes >> eased) || began == 0) {
         return std::nullopt;
     }
-    return rules::outage_cleanup::outage{seconds(began), nodes,
-                                         eased != 0 ? std::optional(seconds(eased)) : std::nullopt};
+    return outage_cleanup::outage{seconds(began), nodes,
+                                  eased != 0 ? std::optional(seconds(eased)) : std::nullopt};
 }
 
 }  // namespace
@@ -62,7 +62,7 @@ void result_cleaner::step(pacemaker_view& view, unsigned nodes_on_ring, bool is_
 }
 
 void result_cleaner::remember() {
-    const auto outage = policy_.current().value_or(rules::outage_cleanup::outage());
+    const auto outage = policy_.current().value_or(outage_cleanup::outage());
     const auto text = fmt::format("{} {} {}", outage.began.count(), outage.nodes,
                                   outage.eased_at.value_or(std::chrono::seconds(0)).count());
     if (std::exchange(remembered_, text) == text) {
@@ -74,19 +74,19 @@ void result_cleaner::remember() {
 }
 
 void result_cleaner::sweep(pacemaker_view& view, std::chrono::seconds now) {
-    const model::xml_node* const state = view.follow({}) ? view.state() : nullptr;
+    const xml_node* const state = view.follow({}) ? view.state() : nullptr;
     if (state == nullptr || !state->has("summary")) {
         return;
     }
-    const model::xml_node& cib = view.latest().cib;
-    const auto found = model::open_operations_in(*state, cib, view.own_id());
+    const xml_node& cib = view.latest().cib;
+    const auto found = open_operations_in(*state, cib, view.own_id());
     has_found_any_ = !found.empty();
     const bool is_idle = has_found_any_ && view.is_idle();
-    for (const auto& order : policy_.sweep(found, model::can_fence(*state), is_idle, now)) {
+    for (const auto& order : policy_.sweep(found, can_fence(*state), is_idle, now)) {
         constexpr std::array what{"fail count", "start", "stop"};
         log_.info("cleaning up the {} of {}, which has failed without the network",
                   what.at(static_cast<std::size_t>(order.kind)), order.resource);
-        commands_.push_back(model::cleanup_command(cib, order, view.own_id()));
+        commands_.push_back(cleanup_command(cib, order, view.own_id()));
     }
 }
 
@@ -97,11 +97,11 @@ void result_cleaner::forget_degraded(pacemaker_view& view) {
         return;
     }
     forget_at_ = this_moment() + forget_again_after;
-    for (const model::degraded_result& each : view.latest().degraded) {
+    for (const degraded_result& each : view.latest().degraded) {
         if (each.is_of_probe) {
             commands_.push_back({"crm_resource", "--refresh", "--force", "--resource",
                                  each.resource, "--node",
-                                 model::node_name_in(view.latest().cib, view.own_id())});
+                                 node_name_in(view.latest().cib, view.own_id())});
         } else if (const auto problem = view.connection().remove(each.xpath); !problem.empty()) {
             log_.warn("the degraded result of {} stays listed for now: {}", each.resource, problem);
         }

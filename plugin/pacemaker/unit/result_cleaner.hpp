@@ -27,7 +27,7 @@ class result_cleaner {
 
     boost::asio::io_context& loop_;
     spdlog::logger& log_;
-    rules::outage_cleanup policy_;
+    outage_cleanup policy_;
     std::deque<std::vector<std::string>> commands_;  // the first one is running
     std::optional<tool_run> running_;
     bool has_found_any_ = false;  // in the last round

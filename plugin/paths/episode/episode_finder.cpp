@@ -7,7 +7,7 @@
 #include "plugin/paths/episode/pair_signs.hpp"
 #include "plugin/paths/episode/repair_proof.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
 bool supersedes(const sighting& later, const sighting& gone) {
@@ -108,4 +108,4 @@ std::optional<episode_end> episode_finder::end_of(const scene& seen, const sight
     return may_come ? std::nullopt : std::optional(episode_end::superseded);
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

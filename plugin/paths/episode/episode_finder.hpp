@@ -6,7 +6,7 @@
 #include "plugin/paths/episode/nic_signs.hpp"
 #include "plugin/paths/episode/node_signs.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 class episode_finder {
   public:
@@ -25,4 +25,4 @@ class episode_finder {
     node_signs nodes_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

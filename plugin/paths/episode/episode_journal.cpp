@@ -9,7 +9,7 @@
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/paths/episode/pair_signs.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // Messages with an id; tests/admin/references copies these lines to doc/admin/messages.md.
 // - ring_closed (warning): the ring is closed between a node and the others, so that the cluster
@@ -43,9 +43,9 @@ std::string why_closed(closing_cause cause, const std::map<std::uint32_t, std::s
     return {};
 }
 
-std::vector<log_line> episode_journal::step(std::span<const sighting> all,
-                                            const std::map<std::uint32_t, std::string>& names) {
-    std::vector<log_line> events;
+std::vector<ringd::log_line> episode_journal::step(
+    std::span<const sighting> all, const std::map<std::uint32_t, std::string>& names) {
+    std::vector<ringd::log_line> events;
     for (const sighting& each : all) {
         if (each.kind != episode_kind::ring_closed ||
             (each.end ? closed_.erase(each.node) == 0 : !closed_.insert(each.node).second)) {
@@ -62,7 +62,7 @@ std::vector<log_line> episode_journal::step(std::span<const sighting> all,
                         fmt::join(others, ", "));
         if (each.end) {
             events.push_back(
-                {log_level::info, ring + " is open again", daemon::message_id::ring_opened});
+                {ringd::log_level::info, ring + " is open again", daemon::message_id::ring_opened});
         } else {
             const auto decided =
                 std::ranges::find(close_reasons, each.reason) - close_reasons.begin();
@@ -70,11 +70,11 @@ std::vector<log_line> episode_journal::step(std::span<const sighting> all,
                 each.reason == episode_reason::by_other
                     ? "the other end has decided that"
                     : why_closed({static_cast<closing_reason>(decided), each.node}, names);
-            events.push_back({log_level::warning, fmt::format("{} is closed: {}", ring, why),
+            events.push_back({ringd::log_level::warning, fmt::format("{} is closed: {}", ring, why),
                               daemon::message_id::ring_closed});
         }
     }
     return events;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

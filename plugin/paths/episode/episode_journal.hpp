@@ -8,18 +8,18 @@
 #include "plugin/paths/policy/gate.hpp"
 #include "plugin/ring/change_log.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 std::string why_closed(closing_cause cause, const std::map<std::uint32_t, std::string>& names);
 
 class episode_journal {
   public:
     // Takes a step of the finder.
-    std::vector<log_line> step(std::span<const sighting> all,
-                               const std::map<std::uint32_t, std::string>& names);
+    std::vector<ringd::log_line> step(std::span<const sighting> all,
+                                      const std::map<std::uint32_t, std::string>& names);
 
   private:
     std::set<std::uint32_t> closed_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

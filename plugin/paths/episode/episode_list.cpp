@@ -9,7 +9,7 @@
 
 #include "base/printable.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
 // A smaller change of a time is only the jitter of reading two clocks.
@@ -223,4 +223,4 @@ control::episodes_reply episode_list::reply(const clock_reading& now) {
     return all;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

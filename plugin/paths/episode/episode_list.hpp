@@ -7,7 +7,7 @@
 
 #include "plugin/paths/episode/sign.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 struct clock_reading {
     episode_time steady{0};
@@ -57,4 +57,4 @@ class episode_list {
     std::optional<std::int64_t> unix_less_steady_ms_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

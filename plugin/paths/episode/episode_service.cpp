@@ -9,7 +9,7 @@
 #include "base/clock.hpp"
 #include "plugin/daemon/control_reply.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 clock_reading read_clocks() {
     const auto in_ms = [](auto time) {
@@ -75,4 +75,4 @@ void episode_service::answer(const std::string& after,
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -8,7 +8,7 @@
 #include "plugin/daemon/control_server.hpp"
 #include "plugin/paths/episode/episode_list.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 clock_reading read_clocks();
 
@@ -39,4 +39,4 @@ class episode_service {
     std::string awaited_;  // the generation that the waiters have; empty without any
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
 using namespace std::chrono_literals;
-using rules::network_state;
+using notes::network_state;
 
 // What the other nodes show about the network of one interface.
 struct nic_company {
@@ -120,7 +120,9 @@ bool had_failed_nic(const sign_filter& signs, std::uint32_t node_id, episode_tim
 }
 
 bool is_of_deleted_nic(const scene& seen, const sighting& gone) {
-    const auto is_it = [&](const network_facts& each) { return each.link.name == gone.network; };
+    const auto is_it = [&](const sensor::network_facts& each) {
+        return each.link.name == gone.network;
+    };
     return gone.kind == episode_kind::nic_failed && gone.node == seen.own_id &&
            !gone.network.empty() && std::ranges::none_of(seen.input.networks, is_it);
 }
@@ -167,7 +169,7 @@ bool nic_signs::matters(const scene& seen, const nic_sight& nic) const {
     if (nic.view.key.is_of_cluster()) {
         return true;
     }
-    const network_facts& ours = seen.input.networks[nic.network];
+    const sensor::network_facts& ours = seen.input.networks[nic.network];
     const bool is_used = ours.clients != net::client_sign::none || !ours.fixed.empty();
     // A spare NIC may have the name of one that another node uses.
     const bool is_set_up = nic.view.key.id != 0 || nic.view.clients != net::client_sign::none;
@@ -213,4 +215,4 @@ void nic_signs::follow_unseen(const scene& seen, sign_filter& signs) {
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

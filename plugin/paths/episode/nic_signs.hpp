@@ -4,7 +4,7 @@
 
 #include "plugin/paths/episode/scene.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // Whether an interface of the node has failed, or had at most `ago` before.
 bool had_failed_nic(const sign_filter& signs, std::uint32_t node_id, episode_time ago);
@@ -33,4 +33,4 @@ class nic_signs {
     std::vector<sign> unseen_;  // were in force when their node fell silent
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -4,7 +4,7 @@
 #include "plugin/paths/episode/nic_signs.hpp"
 #include "plugin/paths/episode/pair_signs.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
 ring_sight ring_sight_of(const scene& seen, const peer_sight& peer) {
@@ -109,7 +109,7 @@ void node_signs::follow_membership(const scene& seen, const peer_sight& peer, hi
 // sign.
 std::optional<node_signs::loss> node_signs::loss_of(const scene& seen, const peer_sight& peer,
                                                     const history& past, const sign_filter& signs) {
-    const path_rules& settings = seen.input.rules;
+    const config::path_rules& settings = seen.input.rules;
     const auto silent_for = silence_of(seen, peer);
     const bool was_unlinked = seen.now - past.linked_at >= settings.consensus / 2;
     // knet is slow to give up a link that is new.
@@ -128,7 +128,7 @@ std::optional<node_signs::loss> node_signs::loss_of(const scene& seen, const pee
                           !ring_sight_of(seen, peer).has_stopped;
     if (seen.runs(peer.node_id) && (is_apart || was_unlinked)) {
         // A Corosync that hangs keeps its last view, and its host has answered all the time.
-        const path_entry* const back = seen.entry(peer.node_id, seen.own_id);
+        const notes::path_entry* const back = seen.entry(peer.node_id, seen.own_id);
         const bool hangs = past.unanswered_at < past.linked_at - settings.token &&
                            peer.answering != 0 && back != nullptr && back->has_network &&
                            !seen.input.decision.closes_ring_to(peer.node_id);
@@ -237,4 +237,4 @@ void node_signs::add_quorum(const scene& seen, sign_filter& signs) {
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

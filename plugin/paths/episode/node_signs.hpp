@@ -5,7 +5,7 @@
 
 #include "plugin/paths/episode/scene.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 class node_signs {
   public:
@@ -53,4 +53,4 @@ class node_signs {
     bool had_quorum_ = false;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -8,11 +8,11 @@
 
 #include "plugin/paths/episode/nic_signs.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
 using namespace std::chrono_literals;
-using rules::ring_gate;
+using notes::ring_gate;
 
 // After so long a silence, the witnesses have shown whose NIC it is, if they can.
 constexpr episode_time witnesses_take = 1800ms;
@@ -33,9 +33,9 @@ std::vector<node_pair> pairs_to_judge(const scene& seen) {
         if (!peer.view) {
             continue;
         }
-        for (const path_entry& each : peer.view->entries) {
+        for (const notes::path_entry& each : peer.view->entries) {
             const bool complains =
-                !each.has_network || each.faulty != 0 || each.stands_back != stand_back::no;
+                !each.has_network || each.faulty != 0 || each.stands_back != notes::stand_back::no;
             if (complains && each.node_id != peer.node_id && seen.peer(each.node_id) != nullptr) {
                 pairs.insert(std::minmax(peer.node_id, each.node_id));
             }
@@ -115,8 +115,8 @@ void add_pair(const sign& pair, sign& joined) {
 
 // Whether knet has no network link between two running nodes.
 bool has_no_link(const scene& seen, node_pair nodes) {
-    const path_entry* const there = seen.entry(nodes.first, nodes.second);
-    const path_entry* const back = seen.entry(nodes.second, nodes.first);
+    const notes::path_entry* const there = seen.entry(nodes.first, nodes.second);
+    const notes::path_entry* const back = seen.entry(nodes.second, nodes.first);
     return there != nullptr && back != nullptr && !there->has_network &&
            (nodes.first == seen.own_id || !back->has_network);
 }
@@ -139,20 +139,21 @@ sign lost_link_sign(const scene& seen, episode_kind kind, node_pair nodes) {
 }
 
 // One end is enough to close the ring.
-stand_back stands_back_between(const scene& seen, node_pair nodes) {
+notes::stand_back stands_back_between(const scene& seen, node_pair nodes) {
     if (nodes.first == seen.own_id) {
         const peer_choice& choice = seen.input.decision.peers.at(nodes.second);
-        return choice.gate >= ring_gate::suspended ? stand_back::time_limit : choice.stands_back;
+        return choice.gate >= ring_gate::suspended ? notes::stand_back::time_limit
+                                                   : choice.stands_back;
     }
-    const path_entry* const there = seen.entry(nodes.first, nodes.second);
-    const path_entry* const back = seen.entry(nodes.second, nodes.first);
-    return std::max(there == nullptr ? stand_back::no : there->stands_back,
-                    back == nullptr ? stand_back::no : back->stands_back);
+    const notes::path_entry* const there = seen.entry(nodes.first, nodes.second);
+    const notes::path_entry* const back = seen.entry(nodes.second, nodes.first);
+    return std::max(there == nullptr ? notes::stand_back::no : there->stands_back,
+                    back == nullptr ? notes::stand_back::no : back->stands_back);
 }
 
 bool has_ring_between(const scene& seen, node_pair nodes) {
     return seen.is_member(nodes.first) && seen.is_member(nodes.second) &&
-           stands_back_between(seen, nodes) == stand_back::no &&
+           stands_back_between(seen, nodes) == notes::stand_back::no &&
            (nodes.first != seen.own_id || seen.peer(nodes.second)->is_ring_sound);
 }
 
@@ -187,12 +188,12 @@ void add_ring_gates(const scene& seen, const std::vector<node_pair>& pairs, sign
     std::vector<sign> closed;
     std::vector<sign> standing_back;
     for (const node_pair& nodes : pairs) {
-        const stand_back why = stands_back_between(seen, nodes);
+        const notes::stand_back why = stands_back_between(seen, nodes);
         const peer_choice* const choice =
             nodes.first == seen.own_id ? &seen.input.decision.peers.at(nodes.second) : nullptr;
         const bool is_in_effect = choice != nullptr && choice->is_in_effect;
         const bool is_settled = have_run_for(seen, nodes, path_policy::arrival);
-        if (why == stand_back::time_limit) {
+        if (why == notes::stand_back::time_limit) {
             sign& found = closed.emplace_back(pair_sign(episode_kind::ring_closed, nodes, 0ms));
             // The ring of a node that joins may be suspended until the views agree.
             const bool is_final = choice != nullptr && choice->gate != ring_gate::suspended;
@@ -201,11 +202,12 @@ void add_ring_gates(const scene& seen, const std::vector<node_pair>& pairs, sign
             if (choice != nullptr) {
                 add_own_close(seen, *choice, found);
             }
-        } else if (why != stand_back::no && is_in_effect) {
+        } else if (why != notes::stand_back::no && is_in_effect) {
             standing_back.push_back(pair_sign(episode_kind::ring_stands_back, nodes, 0ms));
             standing_back.back().is_proven = is_settled;
-            standing_back.back().reason =
-                why == stand_back::partial ? episode_reason::partial : episode_reason::unsteady;
+            standing_back.back().reason = why == notes::stand_back::partial
+                                              ? episode_reason::partial
+                                              : episode_reason::unsteady;
         }
     }
     add_joined(seen, std::move(closed), std::nullopt, signs);
@@ -224,9 +226,9 @@ bool awaits_knet(const scene& seen, node_pair nodes, const way_sight* way) {
     if (way == nullptr) {
         return seen.entry(nodes.first, nodes.second)->is_reached;
     }
-    const network_verdict& probes = way->found->verdict;
+    const sensor::network_verdict& probes = way->found->verdict;
     return probes.is_proven &&
-           probes.answered * network_judge::probe_interval < seen.input.patience;
+           probes.answered * sensor::network_judge::probe_interval < seen.input.patience;
 }
 
 // Probes that are dropped without a consequence are no fault.
@@ -271,13 +273,13 @@ bool is_explained(const scene& seen, const sign_filter& signs, node_pair nodes,
     });
 }
 
-void describe_flow(const flow_verdict& flow, sign& found) {
+void describe_flow(const sensor::flow_verdict& flow, sign& found) {
     using enum episode_reason;
     constexpr std::array reasons{unknown, loss, size, delay, flapping};
     found.reason = reasons[static_cast<std::size_t>(flow.fault)];
-    if (flow.fault == network_fault::size) {
+    if (flow.fault == sensor::network_fault::size) {
         found.detail = fmt::format("{:.0f} bytes or more", flow.figure);
-    } else if (flow.fault == network_fault::delay) {
+    } else if (flow.fault == sensor::network_fault::delay) {
         found.detail = fmt::format("{:.0f} ms", flow.figure);
     } else {
         found.detail = fmt::format("{} %", flow.loss_percent());
@@ -286,12 +288,12 @@ void describe_flow(const flow_verdict& flow, sign& found) {
 
 std::optional<sign> faulty_sign(const scene& seen, node_pair nodes, std::size_t network) {
     const auto link = seen.input.networks[network].cluster_link;
-    const path_entry* const there = seen.entry(nodes.first, nodes.second);
-    const path_entry* const back = seen.entry(nodes.second, nodes.first);
+    const notes::path_entry* const there = seen.entry(nodes.first, nodes.second);
+    const notes::path_entry* const back = seen.entry(nodes.second, nodes.first);
     const way_sight* const way = way_between(seen, nodes, network);
     // The witnesses may yet show whose NIC it is.
     sign found = pair_sign(episode_kind::network_faulty, nodes, 2000ms);
-    if (way != nullptr && way->found->flow.fault != network_fault::none) {
+    if (way != nullptr && way->found->flow.fault != sensor::network_fault::none) {
         describe_flow(way->found->flow, found);
         return found;
     }
@@ -416,4 +418,4 @@ void add_pair_signs(const scene& seen, sign_filter& signs) {
     add_relays(seen, signs);
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

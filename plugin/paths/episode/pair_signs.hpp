@@ -4,7 +4,7 @@
 
 #include "plugin/paths/episode/scene.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // By closing_reason. A close that only the other end knows of has `none` here.
 inline constexpr std::array close_reasons{
@@ -20,4 +20,4 @@ void add_joined(const scene& seen, std::vector<sign> pairs, std::optional<std::s
 // Call after the step of nic_signs.
 void add_pair_signs(const scene& seen, sign_filter& signs);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -3,12 +3,12 @@
 
 #include <algorithm>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
 bool has_no_loss(const way_sight& way) {
     constexpr unsigned answers_least = 10;
-    const network_verdict& probes = way.found->verdict;
+    const sensor::network_verdict& probes = way.found->verdict;
     return probes.is_proven ? probes.answered >= answers_least && !probes.is_silent()
                             : !way.is_down;
 }
@@ -32,18 +32,18 @@ bool works_again(const scene& seen, const nic_sight& nic, episode_reason reason)
     // The witnesses are asked too seldom to show that a loss has ended.
     return has_ways
                ? has_sound_way && !is_lost(nic.view.state)
-               : nic.view.state == rules::network_state::answers && reason != episode_reason::loss;
+               : nic.view.state == notes::network_state::answers && reason != episode_reason::loss;
 }
 
 bool are_joined_again(const scene& seen, node_pair nodes, std::optional<std::size_t> network) {
     if (nodes.first != seen.own_id && nodes.second != seen.own_id) {
-        const path_entry* const there = seen.entry(nodes.first, nodes.second);
+        const notes::path_entry* const there = seen.entry(nodes.first, nodes.second);
         return there != nullptr && there->is_reached && there->faulty == 0;
     }
     return std::ranges::any_of(seen.ways, [&](const way_sight& way) {
         return (way.node_id == nodes.first || way.node_id == nodes.second) &&
                way.network == network && has_no_loss(way) &&
-               way.found->flow.fault == network_fault::none;
+               way.found->flow.fault == sensor::network_fault::none;
     });
 }
 
@@ -55,7 +55,7 @@ bool is_repaired(const scene& seen, const sighting& gone) {
     }
     const nic_sight* const nic = nic_of(seen, gone);
     if (gone.reason == episode_reason::address_lost) {
-        return nic == nullptr || nic->view.state != rules::network_state::no_carrier;
+        return nic == nullptr || nic->view.state != notes::network_state::no_carrier;
     }
     if (gone.kind == episode_kind::network_split) {
         const auto network = nic != nullptr ? std::optional(nic->network) : seen.network_of_link(0);
@@ -66,4 +66,4 @@ bool is_repaired(const scene& seen, const sighting& gone) {
     return nic != nullptr && works_again(seen, *nic, gone.reason);
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -4,10 +4,10 @@
 
 #include "plugin/paths/episode/scene.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // For a sign that is no longer seen. Most faults are over then, but a network that has passed
 // nothing may still lose most packets, or have another fault.
 bool is_repaired(const scene& seen, const sighting& gone);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

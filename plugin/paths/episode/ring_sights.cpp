@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 void add_ring(const statistics& ring, episode_input& input) {
     volume_sight& volume = input.volume;
@@ -28,4 +28,4 @@ void add_ring(const statistics& ring, episode_input& input) {
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

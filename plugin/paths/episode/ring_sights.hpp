@@ -5,9 +5,9 @@
 #include "diskhb/statistics.hpp"
 #include "plugin/paths/episode/scene.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // Call for each ring.
 void add_ring(const statistics& ring, episode_input& input);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 scene::scene(const episode_input& facts, const life_map& lives, episode_time at)
     : input(facts), now(at), own_id(facts.rules.node_id), lives_(lives) {
@@ -48,7 +48,7 @@ const peer_sight* scene::peer(std::uint32_t node_id) const {
     return found == input.paths.peers.end() ? nullptr : &*found;
 }
 
-const path_entry* scene::entry(std::uint32_t from, std::uint32_t to) const {
+const notes::path_entry* scene::entry(std::uint32_t from, std::uint32_t to) const {
     const peer_sight* const other = peer(from);
     const auto& view = other == nullptr ? input.decision.view : other->view;
     return runs(from) && view ? view->find(to) : nullptr;
@@ -63,8 +63,8 @@ std::string scene::name_on(std::uint32_t node_id, std::optional<std::size_t> net
 }
 
 std::optional<std::size_t> scene::network_of_link(unsigned link) const {
-    const auto found =
-        std::ranges::find(input.networks, std::optional(link), &network_facts::cluster_link);
+    const auto found = std::ranges::find(input.networks, std::optional(link),
+                                         &sensor::network_facts::cluster_link);
     if (found == input.networks.end()) {
         return std::nullopt;
     }
@@ -77,9 +77,9 @@ std::size_t scene::first_like(std::size_t index) const {
     return link ? network_of_link(*link).value_or(index) : index;
 }
 
-std::optional<std::size_t> scene::network_of(const peer_path& path) const {
+std::optional<std::size_t> scene::network_of(const ringd::peer_path& path) const {
     for (std::size_t index = 0; index < input.networks.size(); ++index) {
-        const network_facts& each = input.networks[index];
+        const sensor::network_facts& each = input.networks[index];
         if (each.fixed.contains(path.source) ||
             std::ranges::count(each.addresses, path.source) != 0) {
             return first_like(index);
@@ -88,14 +88,14 @@ std::optional<std::size_t> scene::network_of(const peer_path& path) const {
     return path.link ? network_of_link(*path.link) : std::nullopt;
 }
 
-const network_facts* scene::own_with_name(std::uint16_t hash) const {
-    const auto found = std::ranges::find_if(input.networks, [&](const network_facts& each) {
+const sensor::network_facts* scene::own_with_name(std::uint16_t hash) const {
+    const auto found = std::ranges::find_if(input.networks, [&](const sensor::network_facts& each) {
         return each.link.index != 0 && each.view.key.name == hash;
     });
     return found == input.networks.end() ? nullptr : &*found;
 }
 
-void scene::add_way(const network_finding& found) {
+void scene::add_way(const sensor::network_finding& found) {
     // At a loss of two thirds in each direction, a gap is seldom longer.
     constexpr unsigned gap_most = 50;
     const peer_sight* const other = peer(found.path.node_id);
@@ -103,14 +103,14 @@ void scene::add_way(const network_finding& found) {
     if (other == nullptr || !runs(other->node_id) || !network) {
         return;
     }
-    const network_verdict& verdict = found.verdict;
+    const sensor::network_verdict& verdict = found.verdict;
     way_sight way{other->node_id, *network, &found};
     way.is_down =
         input.paths.has_corosync && found.path.link && (other->up >> *found.path.link & 1U) == 0;
     way.is_missed = verdict.is_proven ? verdict.is_lost() : way.is_down;
     way.is_lossy = verdict.is_lossy() && verdict.missed < gap_most;
-    way.silent_for =
-        verdict.is_proven ? verdict.missed * network_judge::probe_interval : episode_time(0);
+    way.silent_for = verdict.is_proven ? verdict.missed * sensor::network_judge::probe_interval
+                                       : episode_time(0);
     if (!verdict.is_proven && !found.path.link) {
         return;
     }
@@ -124,15 +124,15 @@ void scene::add_way(const network_finding& found) {
     }
 }
 
-void scene::add_nics(std::uint32_t node_id, const rules::network_report& report) {
-    std::vector<rules::network_key> keys;
+void scene::add_nics(std::uint32_t node_id, const notes::network_report& report) {
+    std::vector<notes::network_key> keys;
     keys.reserve(input.networks.size());
-    for (const network_facts& each : input.networks) {
+    for (const sensor::network_facts& each : input.networks) {
         keys.push_back(each.view.key);
     }
-    for (const rules::network_view& each : report.networks) {
-        if (const auto ours = rules::find_counterpart(keys, each.key, report)) {
-            const network_facts* const namesake = own_with_name(each.key.name);
+    for (const notes::network_view& each : report.networks) {
+        if (const auto ours = notes::find_counterpart(keys, each.key, report)) {
+            const sensor::network_facts* const namesake = own_with_name(each.key.name);
             nics.push_back({node_id,
                             first_like(*ours),
                             namesake == nullptr ? "" : namesake->link.name,
@@ -144,7 +144,7 @@ void scene::add_nics(std::uint32_t node_id, const rules::network_report& report)
 }
 
 void scene::add_own_nic(std::size_t index) {
-    const network_facts& own = input.networks[index];
+    const sensor::network_facts& own = input.networks[index];
     nic_sight nic{own_id,
                   first_like(index),
                   own.link.name,
@@ -156,7 +156,7 @@ void scene::add_own_nic(std::size_t index) {
         // No interface has had Corosync's address, as when a network manager waits for a carrier.
         // One without carrier that has the name of the other nodes' interface explains that.
         const auto theirs = std::ranges::find(nics, nic.network, &nic_sight::network);
-        const network_facts* const namesake =
+        const sensor::network_facts* const namesake =
             theirs == nics.end() ? nullptr : own_with_name(theirs->view.key.name);
         nic.lacks_address = namesake == nullptr || namesake->has_carrier;
         nic.name = namesake == nullptr || namesake->cluster_link ? "" : namesake->link.name;
@@ -164,4 +164,4 @@ void scene::add_own_nic(std::size_t index) {
     nics.push_back(std::move(nic));
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

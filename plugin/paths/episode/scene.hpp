@@ -8,7 +8,7 @@
 #include "plugin/sensor/network_watch.hpp"
 #include "plugin/sensor/sensed_network.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // What the rings show of another node, beside its peer_sight.
 struct ring_sight {
@@ -26,11 +26,11 @@ struct volume_sight {
 };
 
 struct episode_input {
-    const path_rules& rules;
+    const config::path_rules& rules;
     const path_input& paths;
     const path_decision& decision;
-    const network_findings& findings;
-    const std::vector<network_facts>& networks;
+    const sensor::network_findings& findings;
+    const std::vector<sensor::network_facts>& networks;
     std::vector<std::uint32_t> members{};  // empty unless Corosync has named them
     std::map<std::uint32_t, ring_sight> rings{};
     volume_sight volume{};
@@ -44,7 +44,7 @@ struct episode_input {
 struct way_sight {
     std::uint32_t node_id = 0;
     std::size_t network = 0;
-    const network_finding* found = nullptr;
+    const sensor::network_finding* found = nullptr;
     bool is_down = false;    // for knet
     bool is_missed = false;  // by the probes; or by knet, where none has ever passed
     bool is_lossy = false;
@@ -56,7 +56,7 @@ struct nic_sight {
     std::uint32_t node_id = 0;
     std::size_t network = 0;  // the index of this node's first interface there
     std::string name;         // empty if this node cannot know it
-    rules::network_view view;
+    notes::network_view view;
     bool lacks_address = false;
 };
 
@@ -77,7 +77,7 @@ class scene {
     bool is_member(std::uint32_t node_id) const;
     const peer_sight* peer(std::uint32_t node_id) const;
     // What one running node says about another; null if nothing.
-    const path_entry* entry(std::uint32_t from, std::uint32_t to) const;
+    const notes::path_entry* entry(std::uint32_t from, std::uint32_t to) const;
     // The interface of a node on that network; without one, on the first network of Corosync.
     std::string name_on(std::uint32_t node_id, std::optional<std::size_t> network) const;
     std::optional<std::size_t> network_of_link(unsigned link) const;
@@ -94,10 +94,10 @@ class scene {
 
   private:
     std::size_t first_like(std::size_t index) const;
-    std::optional<std::size_t> network_of(const peer_path& path) const;
-    const network_facts* own_with_name(std::uint16_t hash) const;
-    void add_way(const network_finding& found);
-    void add_nics(std::uint32_t node_id, const rules::network_report& report);
+    std::optional<std::size_t> network_of(const ringd::peer_path& path) const;
+    const sensor::network_facts* own_with_name(std::uint16_t hash) const;
+    void add_way(const sensor::network_finding& found);
+    void add_nics(std::uint32_t node_id, const notes::network_report& report);
     void add_own_nic(std::size_t index);
 
     const life_map& lives_;
@@ -107,4 +107,4 @@ constexpr episode_time in_ms(std::chrono::nanoseconds time) noexcept {
     return std::chrono::duration_cast<episode_time>(time);
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

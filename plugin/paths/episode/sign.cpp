@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
 constexpr episode_time cause_shows{3000};
@@ -82,4 +82,4 @@ bool sign_filter::was_in_force(episode_time ago, const test& passes) const {
            });
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

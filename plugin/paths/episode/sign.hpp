@@ -10,7 +10,7 @@
 
 #include "plugin/control/episode.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 using control::episode_end;
 using control::episode_kind;
@@ -87,4 +87,4 @@ class sign_filter {
     std::vector<sighting> ended_;  // the last of each matter
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/paths/policy/arrival.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 arrival_reason arrival_policy::step(const facts& is, time now, time passed) {
     const bool is_corosync_new = !is.has_corosync || now - had_corosync_at_ > passed;
@@ -48,4 +48,4 @@ arrival_reason arrival_policy::judge(const facts& is, bool is_corosync_new, time
     return is.is_proven ? split_is_harmless : awaits_evidence;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -8,7 +8,7 @@
 #include "plugin/paths/policy/reasons.hpp"
 #include "plugin/sensor/recorded.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 class arrival_policy {
   public:
@@ -43,4 +43,4 @@ class arrival_policy {
     DISKHB_RECORDED_CLASS(arrival_policy, reason_, had_corosync_at_, waited_)
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

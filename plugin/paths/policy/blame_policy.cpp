@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 void blame_policy::resume(const blame& former) noexcept {
     if (former.is_cut_off) {
@@ -11,7 +11,7 @@ void blame_policy::resume(const blame& former) noexcept {
     }
 }
 
-blame blame_policy::step(const path_rules& settings, const blame_input& input) {
+blame blame_policy::step(const config::path_rules& settings, const blame_input& input) {
     ++steps_;
     const side_ranking ranking(settings, input.views, input.is_drill);
     const side_evidence& own = ranking.of(settings.node_id);
@@ -53,4 +53,4 @@ bool blame_policy::has_waited(bool is_worse, unsigned lost_for, unsigned wait) n
     return worse_for_ >= hold && head_start_ + worse_for_ >= wait;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -9,7 +9,7 @@
 #include "plugin/sensor/fault_term.hpp"
 #include "plugin/sensor/recorded.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 struct blame {
     bool is_cut_off = false;  // lasts until the network has been steady
@@ -20,7 +20,8 @@ struct blame {
 };
 
 struct blame_input {
-    std::map<std::uint32_t, const path_view*> views;  // ours, and the fresh ones; none is null
+    std::map<std::uint32_t, const notes::path_view*>
+        views;  // ours, and the fresh ones; none is null
     unsigned wait = 0;
     std::map<std::uint32_t, unsigned> lost_for{};  // how long ago the loss of each node began
     bool is_drill = false;                         // which cuts only Corosync
@@ -35,7 +36,7 @@ class blame_policy {
 
     // Continues what an earlier diskhbd has found.
     void resume(const blame& former) noexcept;
-    blame step(const path_rules& settings, const blame_input& input);
+    blame step(const config::path_rules& settings, const blame_input& input);
 
   private:
     bool has_waited(bool is_worse, unsigned lost_for, unsigned wait) noexcept;
@@ -45,9 +46,9 @@ class blame_policy {
     std::uint64_t worse_for_ = 0;
     std::uint64_t head_start_ = 0;  // the time that the evidence has taken
     unsigned better_for_ = 0;
-    fault_term term_;
+    sensor::fault_term term_;
     DISKHB_RECORDED_CLASS(blame_policy, steps_, worse_at_, worse_for_, head_start_, better_for_,
                           term_)
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

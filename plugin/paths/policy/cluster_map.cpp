@@ -4,10 +4,11 @@
 #include <algorithm>
 #include <set>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
-cluster_map::cluster_map(std::uint32_t own_id, std::map<std::uint32_t, const path_view*> views,
-                         bool path_entry::*joins)
+cluster_map::cluster_map(std::uint32_t own_id,
+                         std::map<std::uint32_t, const notes::path_view*> views,
+                         bool notes::path_entry::*joins)
     : own_id_(own_id), views_(std::move(views)), joins_(joins) {
     std::set<std::uint32_t> unplaced;
     for (const auto& [node_id, view] : views_) {
@@ -73,22 +74,22 @@ std::map<std::uint32_t, node_pair> cluster_map::excluded() const {
     return found;
 }
 
-const path_entry* cluster_map::entry(std::uint32_t from, std::uint32_t to) const noexcept {
+const notes::path_entry* cluster_map::entry(std::uint32_t from, std::uint32_t to) const noexcept {
     const auto found = views_.find(from);
     return found == views_.end() || found->second == nullptr ? nullptr : found->second->find(to);
 }
 
 bool cluster_map::has_network(std::uint32_t one, std::uint32_t other) const noexcept {
-    const path_entry* const there = entry(one, other);
-    const path_entry* const back = entry(other, one);
+    const notes::path_entry* const there = entry(one, other);
+    const notes::path_entry* const back = entry(other, one);
     return (there != nullptr || back != nullptr) && (there == nullptr || there->*joins_) &&
            (back == nullptr || back->*joins_);
 }
 
 bool cluster_map::has_ring(std::uint32_t one, std::uint32_t other) const noexcept {
-    const auto says = [&](ring_offer offer) {
-        const path_entry* const there = entry(one, other);
-        const path_entry* const back = entry(other, one);
+    const auto says = [&](notes::ring_offer offer) {
+        const notes::path_entry* const there = entry(one, other);
+        const notes::path_entry* const back = entry(other, one);
         return (there != nullptr && there->ring == offer) ||
                (back != nullptr && back->ring == offer);
     };
@@ -97,7 +98,8 @@ bool cluster_map::has_ring(std::uint32_t one, std::uint32_t other) const noexcep
         const auto found = views_.find(node_id);
         return found != views_.end() && found->second == nullptr;
     };
-    return !says(ring_offer::no) && (says(ring_offer::yes) || is_mute(one) || is_mute(other));
+    return !says(notes::ring_offer::no) &&
+           (says(notes::ring_offer::yes) || is_mute(one) || is_mute(other));
 }
 
 std::optional<node_pair> cluster_map::gap_between(const network_side& one,
@@ -112,4 +114,4 @@ std::optional<node_pair> cluster_map::gap_between(const network_side& one,
     return std::nullopt;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -11,7 +11,7 @@
 
 #include "plugin/notes/path_view.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // Nodes that the network joins, directly or not; sorted by id.
 using network_side = std::vector<std::uint32_t>;
@@ -21,8 +21,8 @@ class cluster_map {
   public:
     // `views`: of this node, and of each node that it hears on a ring; null if that node has none.
     // They must outlive the map. `joins`: what counts as a network.
-    cluster_map(std::uint32_t own_id, std::map<std::uint32_t, const path_view*> views,
-                bool path_entry::*joins = &path_entry::has_network);
+    cluster_map(std::uint32_t own_id, std::map<std::uint32_t, const notes::path_view*> views,
+                bool notes::path_entry::*joins = &notes::path_entry::has_network);
 
     // The sides of the nodes in `views`: the largest first, then by their lowest id.
     const std::vector<network_side>& sides() const noexcept { return sides_; }
@@ -34,15 +34,15 @@ class cluster_map {
     std::map<std::uint32_t, node_pair> excluded() const;
 
   private:
-    const path_entry* entry(std::uint32_t from, std::uint32_t to) const noexcept;
+    const notes::path_entry* entry(std::uint32_t from, std::uint32_t to) const noexcept;
     bool has_network(std::uint32_t one, std::uint32_t other) const noexcept;
     bool has_ring(std::uint32_t one, std::uint32_t other) const noexcept;
     std::optional<node_pair> gap_between(const network_side& one, const network_side& other) const;
 
     std::uint32_t own_id_;
-    std::map<std::uint32_t, const path_view*> views_;
-    bool path_entry::*joins_;
+    std::map<std::uint32_t, const notes::path_view*> views_;
+    bool notes::path_entry::*joins_;
     std::vector<network_side> sides_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

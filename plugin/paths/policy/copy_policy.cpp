@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/paths/policy/copy_policy.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 void copy_policy::take(const sent_packet& packet) noexcept {
     if (open_.full()) {
@@ -10,7 +10,7 @@ void copy_policy::take(const sent_packet& packet) noexcept {
     open_.push_back(packet);
 }
 
-void copy_policy::take(const receipt& answer, time now) noexcept {
+void copy_policy::take(const notes::receipt& answer, time now) noexcept {
     ++tally_.receipts;
     std::uint32_t known = next_number_ ? *next_number_ - answer.first : UINT32_MAX;
     if (known > answer.count) {
@@ -25,7 +25,7 @@ void copy_policy::take(const receipt& answer, time now) noexcept {
 }
 
 // Packets mostly arrive in order, so the search begins behind the last one.
-void copy_policy::acknowledge(packet_mark mark, time now) noexcept {
+void copy_policy::acknowledge(notes::packet_mark mark, time now) noexcept {
     for (std::size_t step = answered_; step < answered_ + open_.size(); ++step) {
         const std::size_t index = step < open_.size() ? step : step - open_.size();
         sent_packet& packet = open_[index];
@@ -92,4 +92,4 @@ void copy_policy::count_loss(const sent_packet& packet) noexcept {
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -12,12 +12,12 @@
 #include "plugin/notes/receipt.hpp"
 #include "plugin/sensor/flow_tally.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 struct sent_packet {
     std::chrono::nanoseconds at{0};
     std::uint64_t place = 0;  // where the caller keeps its bytes
-    packet_mark mark = 0;
+    notes::packet_mark mark = 0;
     std::uint16_t bytes = 0;
     bool is_data = false;  // a ping is watched, but never copied: it tests the network
     bool is_acknowledged = false;
@@ -46,7 +46,7 @@ class copy_policy {
     void copy_until(time at) noexcept { until_ = at; }
 
     void take(const sent_packet& packet) noexcept;
-    void take(const receipt& answer, time now) noexcept;
+    void take(const notes::receipt& answer, time now) noexcept;
     // This host has stalled, and so may have the packets: their wait begins again.
     void excuse(time now) noexcept { excused_at_ = now; }
     // Call after each take(), and again and again from due_at() on.
@@ -60,7 +60,7 @@ class copy_policy {
                                                               : open_.front().at + wait_ / 2;
     }
     // Since the last call.
-    flow_tally take_tally() noexcept { return std::exchange(tally_, {}); }
+    sensor::flow_tally take_tally() noexcept { return std::exchange(tally_, {}); }
 
   private:
     bool is_overdue(const sent_packet& packet, time now) const noexcept {
@@ -69,7 +69,7 @@ class copy_policy {
     bool is_too_old(const sent_packet& packet, time now) const noexcept {
         return now - packet.at > wait_ + delay_most;
     }
-    void acknowledge(packet_mark mark, time now) noexcept;
+    void acknowledge(notes::packet_mark mark, time now) noexcept;
     void close_oldest(time now) noexcept;
     void count_loss(const sent_packet& packet) noexcept;
 
@@ -86,7 +86,7 @@ class copy_policy {
     bool is_copying_ = false;
     std::optional<time> gap_since_;
     bool is_outage_ = false;
-    flow_tally tally_;
+    sensor::flow_tally tally_;
 };
 
 // Spaces the writes of copies to one ring, so that they leave the volume to its other users.
@@ -120,4 +120,4 @@ class copy_budget {
     std::size_t bytes_ = 0;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -3,24 +3,24 @@
 
 #include <algorithm>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
-using rules::standing;
+using notes::standing;
 
-bool is_hit(const foreseen_case& what, const rules::network_view& network,
-            const rules::network_report& report) {
+bool is_hit(const foreseen_case& what, const notes::network_view& network,
+            const notes::network_report& report) {
     if (what.fault == foreseen_fault::carrier) {
-        return rules::find_counterpart(what.lost, network.key, report).has_value();
+        return notes::find_counterpart(what.lost, network.key, report).has_value();
     }
     return what.fault == foreseen_fault::switches || network.key.is_of_cluster();
 }
 
-standing standing_in(const foreseen_case& what, const rules::network_view& network, bool is_own,
+standing standing_in(const foreseen_case& what, const notes::network_view& network, bool is_own,
                      bool is_relayed) {
     if (what.fault == foreseen_fault::filter) {
         const bool has_gateway = std::ranges::any_of(network.witnesses, [](const auto& each) {
-            return each.is_gateway && each.proof == rules::witness_proof::ping;
+            return each.is_gateway && each.proof == notes::witness_proof::ping;
         });
         return has_gateway ? standing::hears : standing::unknown;
     }
@@ -31,9 +31,9 @@ standing standing_in(const foreseen_case& what, const rules::network_view& netwo
                                                             : standing::unknown;
 }
 
-path_view view_in(const foreseen_case& what, path_view view, std::uint32_t node_id,
-                  std::uint32_t own_id, bool is_relayed) {
-    for (path_entry& each : view.entries) {
+notes::path_view view_in(const foreseen_case& what, notes::path_view view, std::uint32_t node_id,
+                         std::uint32_t own_id, bool is_relayed) {
+    for (notes::path_entry& each : view.entries) {
         each.is_reached &=
             what.fault == foreseen_fault::carrier && node_id != own_id && each.node_id != own_id;
     }
@@ -41,12 +41,12 @@ path_view view_in(const foreseen_case& what, path_view view, std::uint32_t node_
         return view;
     }
     if (what.fault == foreseen_fault::switches) {
-        view.report->qnetd = rules::network_state::no_carrier;
+        view.report->qnetd = notes::network_state::no_carrier;
         if (view.report->split && view.report->split->of_rest != standing::unknown) {
             view.report->split->of_rest = standing::no_carrier;
         }
     }
-    for (rules::network_view& each : view.report->networks) {
+    for (notes::network_view& each : view.report->networks) {
         if (is_hit(what, each, *view.report)) {
             each.stands = standing_in(what, each, node_id == own_id, is_relayed);
         }
@@ -56,12 +56,13 @@ path_view view_in(const foreseen_case& what, path_view view, std::uint32_t node_
 
 }  // namespace
 
-foreseen_outcome foresee(const foreseen_case& what, const path_rules& settings,
-                         const view_map& views, const vote_count& votes, proxmox_state proxmox) {
+foreseen_outcome foresee(const foreseen_case& what, const config::path_rules& settings,
+                         const view_map& views, const config::vote_count& votes,
+                         config::proxmox_state proxmox) {
     using enum foreseen_outcome;
     const auto& own = views.at(settings.node_id)->report;
     const bool is_relayed = what.has_relay && settings.counts_relay(proxmox);
-    if (own && std::ranges::any_of(own->networks, [&](const rules::network_view& each) {
+    if (own && std::ranges::any_of(own->networks, [&](const notes::network_view& each) {
             return each.key.is_of_cluster() && !is_hit(what, each, *own);
         })) {
         return what.has_relay ? relayed : keeps_link;
@@ -69,7 +70,7 @@ foreseen_outcome foresee(const foreseen_case& what, const path_rules& settings,
     if (!settings.needs_proof(proxmox)) {
         return never_closes;
     }
-    std::map<std::uint32_t, path_view> changed;
+    std::map<std::uint32_t, notes::path_view> changed;
     view_map then;
     for (const auto& [node_id, view] : views) {
         then[node_id] =
@@ -90,9 +91,9 @@ foreseen_outcome foresee(const foreseen_case& what, const path_rules& settings,
     }
     // A filter leaves both halves their carriers and their witnesses.
     const bool is_toss = what.fault == foreseen_fault::filter &&
-                         settings.arbiter == quorum_arbiter::disk &&
+                         settings.arbiter == config::quorum_arbiter::disk &&
                          found.rank == tie_rank::unranked;
     return is_toss ? unranked : no_proof;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

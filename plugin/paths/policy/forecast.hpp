@@ -5,7 +5,7 @@
 
 #include "plugin/paths/policy/partition_map.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 enum class foreseen_fault {
     switches,  // all lose their carriers
@@ -31,12 +31,13 @@ constexpr bool moves_nothing(foreseen_outcome outcome) noexcept {
 
 struct foreseen_case {
     foreseen_fault fault = foreseen_fault::switches;
-    std::vector<rules::network_key> lost{};  // for `carrier`
+    std::vector<notes::network_key> lost{};  // for `carrier`
     bool has_relay = false;                  // which could stand in for all of these
 };
 
 // `views`: of all running nodes, while the network is whole; none is null.
-foreseen_outcome foresee(const foreseen_case& what, const path_rules& settings,
-                         const view_map& views, const vote_count& votes, proxmox_state proxmox);
+foreseen_outcome foresee(const foreseen_case& what, const config::path_rules& settings,
+                         const view_map& views, const config::vote_count& votes,
+                         config::proxmox_state proxmox);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -5,17 +5,18 @@
 
 #include "base/assert.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
 // Just before Corosync can drop the node. An idle token may be a fifth of its timeout old.
-gate::time parting_after(const path_rules& settings) noexcept {
+gate::time parting_after(const config::path_rules& settings) noexcept {
     return settings.consensus + settings.token * 4 / 5 - gate::loss_after;
 }
 
 }  // namespace
 
-void gate::step(const path_rules& settings, peer_case is, closing_cause cause, time passed) {
+void gate::step(const config::path_rules& settings, peer_case is, closing_cause cause,
+                time passed) {
     using enum peer_case;
     if (state_ == gate_state::closed) {
         for_ = is == reached ? for_ + passed : time{0};
@@ -60,7 +61,8 @@ void gate::open(peer_case is, time passed) {
         is == peer_case::reached ? time{0} : std::min<time>(carried_for_ + passed, proof_holds);
 }
 
-void gate::shut(const path_rules& settings, peer_case is, closing_cause cause, time passed) {
+void gate::shut(const config::path_rules& settings, peer_case is, closing_cause cause,
+                time passed) {
     // A stall of the volume ends no proof, and a death is no split.
     const bool is_unheard = is == peer_case::unheard;
     if (is_unheard && (state_ == gate_state::absent || (!is_waiting() && has_carried()))) {
@@ -95,4 +97,4 @@ void gate::shut(const path_rules& settings, peer_case is, closing_cause cause, t
 
 void gate::close(closing_cause cause) { *this = gate(cause); }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

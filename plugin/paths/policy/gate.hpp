@@ -9,7 +9,7 @@
 #include "plugin/paths/policy/reasons.hpp"
 #include "plugin/sensor/recorded.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // Is written to a file, so do not change the numbers. Version 0.6.0 also writes 1 and 2.
 enum class closing_reason : std::uint8_t {
@@ -55,7 +55,7 @@ class gate {
     explicit gate(closing_cause cause) : state_(gate_state::closed), cause_(cause) {}
 
     // `cause` is used only in a case without proof.
-    void step(const path_rules& settings, peer_case is, closing_cause cause, time passed);
+    void step(const config::path_rules& settings, peer_case is, closing_cause cause, time passed);
 
     gate_state state() const noexcept { return state_; }
     closing_cause cause() const noexcept {
@@ -71,7 +71,7 @@ class gate {
 
   private:
     void open(peer_case is, time passed);
-    void shut(const path_rules& settings, peer_case is, closing_cause cause, time passed);
+    void shut(const config::path_rules& settings, peer_case is, closing_cause cause, time passed);
     void close(closing_cause cause);
 
     gate_state state_ = gate_state::open;
@@ -83,4 +83,4 @@ class gate {
     DISKHB_RECORDED_CLASS(gate, state_, cause_, for_, waits_, carried_for_, has_opened_again_)
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

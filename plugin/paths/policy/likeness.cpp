@@ -3,10 +3,10 @@
 
 #include <algorithm>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
-using rules::standing;
+using notes::standing;
 
 // Of two nodes, each has a loss if one has.
 constexpr std::size_t nodes_for_shared_loss = 3;
@@ -20,15 +20,15 @@ struct shared_network {
 };
 
 std::vector<shared_network> networks_in(const view_map& views) {
-    std::vector<rules::network_key> keys;
+    std::vector<notes::network_key> keys;
     std::vector<shared_network> all;
     for (const auto& [node_id, view] : views) {
         if (view == nullptr || !view->report) {
             continue;
         }
-        for (const rules::network_view& each : view->report->networks) {
+        for (const notes::network_view& each : view->report->networks) {
             const std::size_t index =
-                rules::find_counterpart(keys, each.key, *view->report).value_or(keys.size());
+                notes::find_counterpart(keys, each.key, *view->report).value_or(keys.size());
             if (index == keys.size()) {
                 keys.push_back(each.key);
                 all.emplace_back().is_of_cluster = each.key.is_of_cluster();
@@ -46,13 +46,15 @@ std::vector<shared_network> networks_in(const view_map& views) {
 }
 
 // On Proxmox VE, only guests fail over. Without any sign, clients must use Corosync's network.
-std::vector<shared_network> networks_that_count(const view_map& views, proxmox_state proxmox) {
+std::vector<shared_network> networks_that_count(const view_map& views,
+                                                config::proxmox_state proxmox) {
     auto all = networks_in(views);
     net::client_sign strongest = net::client_sign::none;
     for (const shared_network& each : all) {
         strongest = std::max(strongest, each.clients);
     }
-    const auto least = proxmox == proxmox_state::none ? net::client_sign::possible : strongest;
+    const auto least =
+        proxmox == config::proxmox_state::none ? net::client_sign::possible : strongest;
     std::erase_if(all, [&](const shared_network& each) {
         return !each.has_storage &&
                (strongest == net::client_sign::none ? !each.is_of_cluster : each.clients < least);
@@ -64,7 +66,7 @@ std::vector<shared_network> networks_that_count(const view_map& views, proxmox_s
 void credit_witnesses(std::multimap<std::uint32_t, standing>& nodes, const view_map& views) {
     for (auto& [node_id, stands] : nodes) {
         const auto is_joined = [&view = views.at(node_id), own = node_id](const auto& other) {
-            const path_entry* const entry = view->find(other.first);
+            const notes::path_entry* const entry = view->find(other.first);
             return other.first == own || other.second == standing::relayed ||
                    (entry != nullptr && entry->is_reached);
         };
@@ -87,25 +89,25 @@ int gravity_of(standing one) noexcept {
     return one == standing::no_carrier ? 3 : one == standing::silent ? 2 : is_served(one) ? 0 : 1;
 }
 
-bool is_relayed_there(const rules::network_key& key, const path_view* view) {
+bool is_relayed_there(const notes::network_key& key, const notes::path_view* view) {
     if (view == nullptr || !view->report) {
         return false;
     }
-    return std::ranges::any_of(view->report->networks, [&](const rules::network_view& each) {
+    return std::ranges::any_of(view->report->networks, [&](const notes::network_view& each) {
         return each.stands == standing::relayed &&
-               rules::find_counterpart({&key, 1}, each.key, *view->report);
+               notes::find_counterpart({&key, 1}, each.key, *view->report);
     });
 }
 
 }  // namespace
 
 // If each node hears the lowest one of the other partitions, the network joins all.
-standing own_standing(const rules::own_network& own, std::size_t index, const view_map& views,
+standing own_standing(const sensor::own_network& own, std::size_t index, const view_map& views,
                       const std::set<std::uint32_t>& apart, bool counts_relay) {
     if (!own.report || index >= own.contacts.size()) {
         return standing::unknown;
     }
-    const rules::network_contact& found = own.contacts[index];
+    const sensor::network_contact& found = own.contacts[index];
     if (found.is_relayed && counts_relay) {
         return standing::relayed;
     }
@@ -127,7 +129,8 @@ standing own_standing(const rules::own_network& own, std::size_t index, const vi
     return hears && found.is_fit ? standing::hears : standing::unknown;
 }
 
-std::optional<std::uint32_t> node_losing_addresses(const view_map& views, proxmox_state proxmox) {
+std::optional<std::uint32_t> node_losing_addresses(const view_map& views,
+                                                   config::proxmox_state proxmox) {
     for (const shared_network& each : networks_that_count(views, proxmox)) {
         if (each.losing_addresses) {
             return each.losing_addresses;
@@ -136,7 +139,7 @@ std::optional<std::uint32_t> node_losing_addresses(const view_map& views, proxmo
     return std::nullopt;
 }
 
-std::optional<unlike_node> odd_node(const view_map& views, proxmox_state proxmox) {
+std::optional<unlike_node> odd_node(const view_map& views, config::proxmox_state proxmox) {
     auto networks = networks_that_count(views, proxmox);
     std::optional<std::pair<int, std::uint32_t>> worst;
     if (networks.empty()) {
@@ -161,4 +164,4 @@ std::optional<unlike_node> odd_node(const view_map& views, proxmox_state proxmox
     return worst ? std::optional(unlike_node{worst->second, worst->first > 1}) : std::nullopt;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

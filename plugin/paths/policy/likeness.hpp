@@ -6,11 +6,11 @@
 #include "plugin/paths/policy/partition_map.hpp"
 #include "plugin/sensor/own_network.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // This node's standing on the network `index` of its report. `views`: of the nodes that the ring
 // would join, with this one; `apart`: those of them in other partitions.
-rules::standing own_standing(const rules::own_network& own, std::size_t index,
+notes::standing own_standing(const sensor::own_network& own, std::size_t index,
                              const view_map& views, const std::set<std::uint32_t>& apart,
                              bool counts_relay);
 
@@ -20,8 +20,9 @@ struct unlike_node {
 };
 // A node whose network manager takes addresses from services. With the ring, Pacemaker would stop
 // them and fail to start them elsewhere, where it only waits without the ring.
-std::optional<std::uint32_t> node_losing_addresses(const view_map& views, proxmox_state proxmox);
+std::optional<std::uint32_t> node_losing_addresses(const view_map& views,
+                                                   config::proxmox_state proxmox);
 // Unset if they are alike.
-std::optional<unlike_node> odd_node(const view_map& views, proxmox_state proxmox);
+std::optional<unlike_node> odd_node(const view_map& views, config::proxmox_state proxmox);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -2,7 +2,7 @@
 // All that diskhbd tells the unit beside Pacemaker. Plain values.
 #pragma once
 
-namespace diskhb::rules {
+namespace diskhb::paths {
 
 struct network_outlook {
     bool is_cut_off = false;
@@ -14,4 +14,4 @@ struct network_outlook {
 // diskhb-attributes keeps this file while Pacemaker starts no service without quorum.
 inline constexpr const char* needs_quorum_mark = "/run/diskhb-attributes/needs-quorum";
 
-}  // namespace diskhb::rules
+}  // namespace diskhb::paths

@@ -5,7 +5,7 @@
 
 #include "plugin/paths/policy/likeness.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
 struct partition {
@@ -15,24 +15,24 @@ struct partition {
 };
 
 // A node that is not heard may still run, so each doubt counts for the partition.
-partition partition_of(const network_side& side, const path_rules& settings, const view_map& views,
-                       const vote_count& votes) {
+partition partition_of(const network_side& side, const config::path_rules& settings,
+                       const view_map& views, const config::vote_count& votes) {
     partition found{std::ranges::binary_search(side, settings.node_id), settings.votes_of(side)};
-    bool may_get_device = settings.arbiter == quorum_arbiter::disk;
+    bool may_get_device = settings.arbiter == config::quorum_arbiter::disk;
     for (const std::uint32_t node_id : side) {
         const auto heard = views.find(node_id);
-        const path_view* const view = heard == views.end() ? nullptr : heard->second;
+        const notes::path_view* const view = heard == views.end() ? nullptr : heard->second;
         may_get_device |= view == nullptr || !view->report || !is_lost(view->report->qnetd);
     }
     unsigned most = found.votes + (may_get_device ? votes.of_device : 0);
-    if (settings.arbiter == quorum_arbiter::none && settings.tie_winner != 0) {
+    if (settings.arbiter == config::quorum_arbiter::none && settings.tie_winner != 0) {
         ++most;  // auto_tie_breaker
     }
     found.could_be_quorate = most >= votes.needed;
     return found;
 }
 
-tie_rank rank_in_tie(const std::vector<partition>& all, const path_rules& settings,
+tie_rank rank_in_tie(const std::vector<partition>& all, const config::path_rules& settings,
                      const blame& blamed) {
     const unsigned most = std::ranges::max(all, {}, &partition::votes).votes;
     if (std::ranges::count_if(all, [&](const partition& each) {
@@ -48,14 +48,15 @@ tie_rank rank_in_tie(const std::vector<partition>& all, const path_rules& settin
 
 }  // namespace
 
-rules::split_report split_report_of(const path_view* view) noexcept {
-    return view != nullptr && view->report ? view->report->split.value_or(rules::split_report())
-                                           : rules::split_report();
+notes::split_report split_report_of(const notes::path_view* view) noexcept {
+    return view != nullptr && view->report ? view->report->split.value_or(notes::split_report())
+                                           : notes::split_report();
 }
 
-partition_map map_of(const path_rules& settings, const view_map& views, const vote_count& votes,
-                     const blame& blamed, proxmox_state proxmox) {
-    const cluster_map map(settings.node_id, views, &path_entry::is_reached);
+partition_map map_of(const config::path_rules& settings, const view_map& views,
+                     const config::vote_count& votes, const blame& blamed,
+                     config::proxmox_state proxmox) {
+    const cluster_map map(settings.node_id, views, &notes::path_entry::is_reached);
     partition_map found;
     if (map.sides().size() == 1) {
         return found;
@@ -88,4 +89,4 @@ partition_map map_of(const path_rules& settings, const view_map& views, const vo
     return found;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -7,7 +7,7 @@
 #include "plugin/paths/policy/blame_policy.hpp"
 #include "plugin/paths/policy/cluster_map.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 enum class split_verdict {
     whole,
@@ -34,12 +34,13 @@ struct partition_map {
 };
 
 // By node id: this node's view, and those of the running nodes; null if a node has none.
-using view_map = std::map<std::uint32_t, const path_view*>;
+using view_map = std::map<std::uint32_t, const notes::path_view*>;
 
 // What a node does not tell counts as not known.
-rules::split_report split_report_of(const path_view* view) noexcept;
+notes::split_report split_report_of(const notes::path_view* view) noexcept;
 
-partition_map map_of(const path_rules& settings, const view_map& views, const vote_count& votes,
-                     const blame& blamed, proxmox_state proxmox);
+partition_map map_of(const config::path_rules& settings, const view_map& views,
+                     const config::vote_count& votes, const blame& blamed,
+                     config::proxmox_state proxmox);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

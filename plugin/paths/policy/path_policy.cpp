@@ -6,33 +6,34 @@
 
 #include "plugin/paths/policy/likeness.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 namespace {
 
-using rules::ring_gate;
+using notes::ring_gate;
 
 // What the other node says about us.
-const path_entry* entry_of(const peer_sight& peer, std::uint32_t own_id) noexcept {
+const notes::path_entry* entry_of(const peer_sight& peer, std::uint32_t own_id) noexcept {
     return peer.view ? peer.view->find(own_id) : nullptr;
 }
 
 // How far the other node has closed its ring to us, for a lack of evidence.
 ring_gate gate_of(const peer_sight& peer, std::uint32_t own_id) noexcept {
-    const path_entry* const back = entry_of(peer, own_id);
-    if (back == nullptr || back->stands_back != stand_back::time_limit) {
+    const notes::path_entry* const back = entry_of(peer, own_id);
+    if (back == nullptr || back->stands_back != notes::stand_back::time_limit) {
         return ring_gate::open;
     }
     const ring_gate gate = split_report_of(&*peer.view).gate;
     // It may have closed to a third node, and only suspended to us.
-    return gate == ring_gate::closed && back->ring != ring_offer::no ? ring_gate::suspended : gate;
+    return gate == ring_gate::closed && back->ring != notes::ring_offer::no ? ring_gate::suspended
+                                                                            : gate;
 }
 
 // Nodes of version 0.6.0, which tell no call sign, leave the ring open between each other while a
 // third node only suspends it. But they take a close over.
 bool has_older_pair(const view_map& running) noexcept {
     return std::ranges::count_if(running, [](const auto& each) {
-               const path_view* const view = each.second;
+               const notes::path_view* const view = each.second;
                return view != nullptr && view->report && split_report_of(view).call_sign == 0;
            }) >= 2;
 }
@@ -47,8 +48,8 @@ unsigned answering_links(const peer_sight& peer) noexcept {
 }
 
 // With the vote of the device, if one of its nodes has that now.
-bool is_quorate(const network_side& side, const path_rules& settings, const cluster_map& map,
-                const vote_count& count) {
+bool is_quorate(const network_side& side, const config::path_rules& settings,
+                const cluster_map& map, const config::vote_count& count) {
     unsigned votes = settings.votes_of(side);
     if (map.has_device_vote(side)) {
         votes += count.of_device;
@@ -77,8 +78,8 @@ closing_cause cause_in(const partition_map& found, std::uint32_t peer_id, peer_c
 }
 
 duplicate_reason judge_duplicates(const peer_sight& peer, bool have_receipts,
-                                  stand_back stands_back) noexcept {
-    if (stands_back != stand_back::no) {
+                                  notes::stand_back stands_back) noexcept {
+    if (stands_back != notes::stand_back::no) {
         return duplicate_reason::stands_back;
     }
     if (have_receipts && peer.is_beating()) {
@@ -119,7 +120,8 @@ void path_policy::resume(const memory& former, const blame& blamed, time now) {
     decision_.blamed.is_cut_off = blamed.is_cut_off;
 }
 
-const path_decision& path_policy::step(const path_rules& rules, const path_input& input, time now) {
+const path_decision& path_policy::step(const config::path_rules& rules, const path_input& input,
+                                       time now) {
     const moment at{rules, input, now, now - last_step_.value_or(now),
                     rules.needs_proof(input.proxmox)};
     last_step_ = now;
@@ -130,8 +132,8 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
     std::erase_if(states_, is_removed);
     std::erase_if(decision_.peers, is_removed);
 
-    path_view view{input.votes.has_device_vote, {}, input.has_tap, input.network.port};
-    std::map<std::uint32_t, const path_view*> views{{rules.node_id, &view}};
+    notes::path_view view{input.votes.has_device_vote, {}, input.has_tap, input.network.port};
+    std::map<std::uint32_t, const notes::path_view*> views{{rules.node_id, &view}};
     for (const peer_sight& peer : input.peers) {
         peer_state& state = states_.try_emplace(peer.node_id, now).first->second;
         follow_ring(at, peer, state);
@@ -159,7 +161,8 @@ const path_decision& path_policy::step(const path_rules& rules, const path_input
         choose_ring(at, peer, gap == excluded.end() ? nullptr : &gap->second, view.entries[index]);
         choose_network(at, peer, view.entries[index]);
     }
-    had_network_ = had_network_ || std::ranges::any_of(view.entries, &path_entry::is_reached);
+    had_network_ =
+        had_network_ || std::ranges::any_of(view.entries, &notes::path_entry::is_reached);
     view.is_newcomer = !had_network_;
     follow_blame(at, view);
     decision_.takeover = judge_takeover(at);
@@ -225,7 +228,7 @@ void path_policy::follow_stalls(const moment& at, const peer_sight& peer, peer_s
 // Muting a link can take a healthy node out, so the probes alone are not enough for that.
 void path_policy::follow_loss(const moment& at, const peer_sight& peer, peer_state& state) const {
     state.heavy_loss = (state.heavy_loss | peer.lossy) & ~peer.clean;
-    const path_entry* const back = entry_of(peer, at.rules.node_id);
+    const notes::path_entry* const back = entry_of(peer, at.rules.node_id);
     const blame& blamed = decision_.blamed;
     const bool do_witnesses_agree =
         blamed.node_id == at.rules.node_id && blamed.cause != shortfall::none;
@@ -235,8 +238,8 @@ void path_policy::follow_loss(const moment& at, const peer_sight& peer, peer_sta
         state.fluent_at = at.now;
     }
     const bool only_flaps = at.now - state.fluent_at < flap_most;
-    state.proven_loss =
-        static_cast<link_set>((state.proven_loss | (only_flaps ? 0U : proven)) & state.heavy_loss);
+    state.proven_loss = static_cast<notes::link_set>(
+        (state.proven_loss | (only_flaps ? 0U : proven)) & state.heavy_loss);
     state.was_up = (state.was_up | peer.up) & state.heavy_loss;
 }
 
@@ -272,7 +275,7 @@ bool path_policy::is_steady_again(const moment& at, const peer_sight& peer,
 reach_reason path_policy::judge_reach(const moment& at, const peer_sight& peer,
                                       const peer_state& state) const {
     // knet takes seconds to notice a lost carrier. Answers are fresh, and may come by another port.
-    const bool has_carrier = at.input.network.port != port_state::no_carrier;
+    const bool has_carrier = at.input.network.port != notes::port_state::no_carrier;
     const reach_reason lost = has_carrier ? reach_reason::silent : reach_reason::no_carrier;
     if (at.needs_evidence) {
         // A shut ring can open again, so it need not wait for knet. But if knet keeps the link for
@@ -320,7 +323,8 @@ ring_gate path_policy::own_gate() const {
     return furthest;
 }
 
-std::pair<view_map, view_map> path_policy::views_of(const moment& at, const path_view& view) const {
+std::pair<view_map, view_map> path_policy::views_of(const moment& at,
+                                                    const notes::path_view& view) const {
     view_map running{{at.rules.node_id, &view}};
     view_map joined = running;
     for (const peer_sight& peer : at.input.peers) {
@@ -328,7 +332,7 @@ std::pair<view_map, view_map> path_policy::views_of(const moment& at, const path
         if (!at.input.has_corosync || !peer.is_running() || !(peer.view || peer.is_ring_sound)) {
             continue;
         }
-        const path_view* const theirs = peer.view ? &*peer.view : nullptr;
+        const notes::path_view* const theirs = peer.view ? &*peer.view : nullptr;
         running.emplace(peer.node_id, theirs);
         const ring_gate to_it = gate_to(peer.node_id);
         const bool is_waiting =
@@ -340,8 +344,8 @@ std::pair<view_map, view_map> path_policy::views_of(const moment& at, const path
     return {std::move(running), std::move(joined)};
 }
 
-void path_policy::add_standings(const moment& at, const view_map& joined, path_view& view) {
-    const rules::own_network& own = at.input.network;
+void path_policy::add_standings(const moment& at, const view_map& joined, notes::path_view& view) {
+    const sensor::own_network& own = at.input.network;
     const bool counts_relay = at.rules.counts_relay(at.input.proxmox);
     std::set<std::uint32_t> apart;
     for (const auto& [node_id, choice] : decision_.peers) {
@@ -422,13 +426,14 @@ peer_case path_policy::case_of(const moment& at, const peer_sight& peer, const p
     }
     // The disk would give its vote to either half, and so perhaps to the one without clients.
     const bool is_toss =
-        at.rules.arbiter == quorum_arbiter::disk && partitions_.rank == tie_rank::unranked &&
+        at.rules.arbiter == config::quorum_arbiter::disk &&
+        partitions_.rank == tie_rank::unranked &&
         found.verdict != split_verdict::uncarried_subnet &&
         (peer.unanswered_for >= ranked_after || choice.reasons.is == peer_case::unranked);
     return is_toss ? peer_case::unranked : peer_case::unproven;
 }
 
-void path_policy::follow_gates(const moment& at, path_view& view) {
+void path_policy::follow_gates(const moment& at, notes::path_view& view) {
     const path_input& input = at.input;
     view.report = input.network.report;
     if (view.report) {
@@ -436,7 +441,7 @@ void path_policy::follow_gates(const moment& at, path_view& view) {
                               input.network.call_sign};
     }
     const auto [running, joined] = views_of(at, view);
-    const cluster_map sides(at.rules.node_id, running, &path_entry::is_reached);
+    const cluster_map sides(at.rules.node_id, running, &notes::path_entry::is_reached);
     bool is_split = false;
     bool hears_others = false;
     for (auto& [node_id, choice] : decision_.peers) {
@@ -450,12 +455,12 @@ void path_policy::follow_gates(const moment& at, path_view& view) {
     decision_.split = found.verdict;
     decision_.arrival = arrival_.step(
         {at.rules.may_close(), at.needs_evidence, input.has_corosync, input.votes.is_quorate,
-         std::ranges::any_of(view.entries, &path_entry::is_reached), hears_others, input.is_drill,
-         is_proven(found.verdict)},
+         std::ranges::any_of(view.entries, &notes::path_entry::is_reached), hears_others,
+         input.is_drill, is_proven(found.verdict)},
         at.now, at.passed);
 
-    const bool never_closes = input.is_drill || at.rules.services == service_rule::stay ||
-                              input.proxmox == proxmox_state::idle;
+    const bool never_closes = input.is_drill || at.rules.services == config::service_rule::stay ||
+                              input.proxmox == config::proxmox_state::idle;
     for (const peer_sight& peer : input.peers) {
         gate& to_it = states_.at(peer.node_id).gate;
         const peer_case is = case_of(at, peer, found, running);
@@ -471,8 +476,8 @@ void path_policy::follow_gates(const moment& at, path_view& view) {
     }
 }
 
-void path_policy::follow_blame(const moment& at, path_view& view) {
-    const time wait = at.rules.services == service_rule::unset
+void path_policy::follow_blame(const moment& at, notes::path_view& view) {
+    const time wait = at.rules.services == config::service_rule::unset
                           ? time{quick_mark}
                           : at.rules.token + at.rules.consensus;
     blame_input input{.views = {{at.rules.node_id, &view}},
@@ -512,7 +517,7 @@ takeover_reason path_policy::judge_takeover(const moment& at) const {
                                              : takeover_reason::better_half;
 }
 
-ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer) {
+notes::ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer) {
     peer_state& state = states_.at(peer.node_id);
     if (is_ring_needed_ && peer.is_beating()) {
         state.is_distrusted = false;
@@ -520,9 +525,9 @@ ring_offer path_policy::offer_to(const moment& at, const peer_sight& peer) {
     const offer_reason reason = judge_offer(at, peer);
     decision_.peers[peer.node_id].reasons.offer = reason;
     if (reason == offer_reason::not_heard_yet) {
-        return ring_offer::unknown;
+        return notes::ring_offer::unknown;
     }
-    return reason == offer_reason::offered ? ring_offer::yes : ring_offer::no;
+    return reason == offer_reason::offered ? notes::ring_offer::yes : notes::ring_offer::no;
 }
 
 offer_reason path_policy::judge_offer(const moment& at, const peer_sight& peer) const {
@@ -565,7 +570,8 @@ void path_policy::choose_gate(const moment& at, const peer_sight& peer) {
     choice.drops_token = state.gate.state() >= gate_state::held && peer.up == 0 &&
                          peer.is_ring_sound && at.input.has_corosync;
     choice.reasons.mute = judge_mute(at, peer, choice.is_shut);
-    choice.muted = choice.reasons.mute == mute_reason::yields ? state.proven_loss : link_set{0};
+    choice.muted =
+        choice.reasons.mute == mute_reason::yields ? state.proven_loss : notes::link_set{0};
 }
 
 // With its quicker pings, knet would keep a lossy link that it loses without diskhb.
@@ -584,7 +590,7 @@ mute_reason path_policy::judge_mute(const moment& at, const peer_sight& peer, bo
 }
 
 void path_policy::choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,
-                              path_entry& entry) {
+                              notes::path_entry& entry) {
     peer_state& state = states_.at(peer.node_id);
     peer_choice& choice = decision_.peers[peer.node_id];
     if (state.is_excluded != (gap != nullptr)) {
@@ -596,49 +602,54 @@ void path_policy::choose_ring(const moment& at, const peer_sight& peer, const no
     // A diskhbd that has just started has no view for a moment.
     const bool has_news = state.is_present && (peer.view || do_views_agree);
     if (gate_to(peer.node_id) >= ring_gate::suspended) {
-        state.own = stand_back::time_limit;
+        state.own = notes::stand_back::time_limit;
     } else if (is_needed && state.is_distrusted) {
-        state.own = stand_back::unsteady;
-    } else if (is_needed && gap != nullptr && (do_views_agree || state.own != stand_back::no)) {
-        state.own = stand_back::partial;
+        state.own = notes::stand_back::unsteady;
+    } else if (is_needed && gap != nullptr &&
+               (do_views_agree || state.own != notes::stand_back::no)) {
+        state.own = notes::stand_back::partial;
         choice.gap = *gap;
     } else if (!is_needed || has_news) {
-        state.own = stand_back::no;
+        state.own = notes::stand_back::no;
     }
     entry.stands_back = state.own;
 
     // The other node knows better why it offers no ring.
-    const path_entry* const back = state.is_present ? entry_of(peer, at.rules.node_id) : nullptr;
+    const notes::path_entry* const back =
+        state.is_present ? entry_of(peer, at.rules.node_id) : nullptr;
     const bool concerns_us = !state.has_network || choice.is_shut;
-    const stand_back theirs = back != nullptr && concerns_us ? back->stands_back : stand_back::no;
+    const notes::stand_back theirs =
+        back != nullptr && concerns_us ? back->stands_back : notes::stand_back::no;
     choice.is_theirs = theirs > state.own;
     choice.stands_back = std::max(theirs, state.own);
-    choice.keeps_link &=
-        choice.stands_back == stand_back::no || choice.stands_back == stand_back::time_limit;
+    choice.keeps_link &= choice.stands_back == notes::stand_back::no ||
+                         choice.stands_back == notes::stand_back::time_limit;
     choice.stall = state.stall;
     choice.steady_needed = state.steady_needed;
     const bool seems_dead = peer.silent_for >= dead_after(at.rules.token);
-    if (choice.stands_back == stand_back::no || seems_dead) {
+    if (choice.stands_back == notes::stand_back::no || seems_dead) {
         state.seen_apart = {};
     } else if (peer.is_beating()) {
-        state.seen_apart += choice.stands_back == stand_back::unsteady ? at.passed : arrival;
+        state.seen_apart += choice.stands_back == notes::stand_back::unsteady ? at.passed : arrival;
     }
     state.seen_apart = std::min<time>(state.seen_apart, arrival);
     choice.is_in_effect = state.seen_apart == arrival;
 }
 
-void path_policy::choose_network(const moment& at, const peer_sight& peer, path_entry& entry) {
+void path_policy::choose_network(const moment& at, const peer_sight& peer,
+                                 notes::path_entry& entry) {
     peer_choice& choice = decision_.peers[peer.node_id];
     entry.faulty = peer.faulty;
     entry.loss_percent = peer.loss_percent;
-    const path_entry* const back = entry_of(peer, at.rules.node_id);
+    const notes::path_entry* const back = entry_of(peer, at.rules.node_id);
     // All packets to a node that sends no receipts would be copied for ever.
     const bool have_receipts = at.input.has_tap && back != nullptr && peer.view->acknowledges;
     choice.reasons.duplicates = judge_duplicates(peer, have_receipts, choice.stands_back);
     choice.may_copy = choice.reasons.duplicates == duplicate_reason::allowed;
     const bool is_carried = choice.may_copy && peer.is_ring_sound;
-    choice.avoided = is_carried ? static_cast<link_set>(entry.faulty | back->faulty) : link_set{0};
+    choice.avoided =
+        is_carried ? static_cast<notes::link_set>(entry.faulty | back->faulty) : notes::link_set{0};
     choice.their_loss_percent = is_carried ? back->loss_percent : std::uint8_t{0};
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

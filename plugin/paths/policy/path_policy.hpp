@@ -14,25 +14,25 @@
 #include "plugin/paths/policy/partition_map.hpp"
 #include "plugin/sensor/own_network.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 struct peer_sight {
     std::uint32_t node_id = 0;
     // Since its last beat on any ring that came in time to carry a packet; unset if there was none
     // since our start.
     std::optional<std::chrono::nanoseconds> silent_for;
-    std::optional<path_view> view;  // from its last beat; a sealed volume hides a late one
-    std::uint64_t incarnation = 0;  // likewise
+    std::optional<notes::path_view> view;  // from its last beat; a sealed volume hides a late one
+    std::uint64_t incarnation = 0;         // likewise
     bool is_ring_sound = false;  // a ring works in both directions, and knet's link over it is up
     // Of the network links: up for knet; answering probes; judged faulty, and what the worst loses.
-    link_set up = 0;
-    link_set answering = 0;
-    link_set faulty = 0;
+    notes::link_set up = 0;
+    notes::link_set answering = 0;
+    notes::link_set faulty = 0;
     std::uint8_t loss_percent = 0;
-    link_set lossy = 0;                          // they lose over a quarter of the packets
+    notes::link_set lossy = 0;                   // they lose over a quarter of the packets
     std::chrono::nanoseconds unanswered_for{0};  // on all of them; 0 if no probe has ever passed
-    link_set clean = 0;                          // they have answered all probes of the last second
-    link_set fluent = 0;                         // or of the last half second
+    notes::link_set clean = 0;                   // they have answered all probes of the last second
+    notes::link_set fluent = 0;                  // or of the last half second
 
     bool is_beating() const noexcept;  // on a ring
     // Whether it has outlived the silence of its network, unlike a node that has died.
@@ -42,15 +42,15 @@ struct peer_sight {
 struct path_input {
     bool has_corosync = false;  // otherwise `votes` and peer_sight::up say nothing
     bool has_tap = false;       // this node sees knet's packets, and acknowledges them
-    vote_count votes;
+    config::vote_count votes;
     std::vector<peer_sight> peers;
-    rules::own_network network{};
+    sensor::own_network network{};
     bool is_drill = false;
-    proxmox_state proxmox = proxmox_state::none;
+    config::proxmox_state proxmox = config::proxmox_state::none;
 };
 
 struct peer_choice {
-    stand_back stands_back = stand_back::no;
+    notes::stand_back stands_back = notes::stand_back::no;
     // Whether that keeps two running nodes apart, rather than waiting for one that is dead.
     bool is_in_effect = false;
     bool is_theirs = false;  // the other node has decided it
@@ -59,10 +59,10 @@ struct peer_choice {
     std::chrono::nanoseconds stall{0};
     std::chrono::nanoseconds steady_needed{0};
     bool may_copy = false;
-    link_set avoided = 0;  // are faulty, and copies make up for that
+    notes::link_set avoided = 0;  // are faulty, and copies make up for that
     std::uint8_t their_loss_percent = 0;
 
-    rules::ring_gate gate = rules::ring_gate::open;  // of whichever end has closed it further
+    notes::ring_gate gate = notes::ring_gate::open;  // of whichever end has closed it further
     bool is_shut = false;  // the ring passes nothing but the relay's proof
     // This node's gate passes no message of Corosync, even if `gate` does not tell that yet.
     bool holds_back = false;
@@ -71,13 +71,13 @@ struct peer_choice {
     // For `time_limit`: why, and when a sound network ends that.
     closing_cause cause{};
     std::optional<std::chrono::nanoseconds> opens_in{};
-    link_set muted = 0;        // lose so much that this node must drop what knet receives on them
-    bool drops_token = false;  // that arrives by a network, as knet would without the ring's link
+    notes::link_set muted = 0;  // lose so much that this node must drop what knet receives on them
+    bool drops_token = false;   // that arrives by a network, as knet would without the ring's link
     peer_reasons reasons{};
 };
 
 struct path_decision {
-    std::optional<path_view> view;  // to publish
+    std::optional<notes::path_view> view;  // to publish
     std::map<std::uint32_t, peer_choice> peers;
     blame blamed{};
     bool needs_evidence = false;
@@ -87,7 +87,7 @@ struct path_decision {
 
     bool closes_ring_to(std::uint32_t node_id) const {
         const peer_choice& choice = peers.at(node_id);
-        return choice.gate != rules::ring_gate::open || choice.stands_back != stand_back::no;
+        return choice.gate != notes::ring_gate::open || choice.stands_back != notes::stand_back::no;
     }
     bool passes_corosync_to(std::uint32_t node_id) const {
         return !closes_ring_to(node_id) && !peers.at(node_id).holds_back;
@@ -135,13 +135,13 @@ class path_policy {
     // Call before the first step.
     void resume(const memory& former, const blame& blamed, time now);
 
-    const path_decision& step(const path_rules& rules, const path_input& input, time now);
+    const path_decision& step(const config::path_rules& rules, const path_input& input, time now);
 
   private:
     struct peer_state {
         explicit peer_state(time now = {}) : known_at(now), steady_since(now) {}
 
-        ringd::gate gate;
+        paths::gate gate;
         bool is_lost = false;     // until its network is steady again
         bool lacks_ring = false;  // it runs, but shows no view
         time known_at;
@@ -151,7 +151,7 @@ class path_policy {
         bool is_stalled = false;
         bool is_distrusted = false;
         bool is_excluded = false;
-        stand_back own = stand_back::no;
+        notes::stand_back own = notes::stand_back::no;
         time stall{0};
         time earlier{0};  // the sum of earlier stalls
         time to_add{0};   // when the present one ends
@@ -163,9 +163,9 @@ class path_policy {
         time lossy_for{0};
         time reached_at{0};
         time fluent_at{0};
-        link_set heavy_loss = 0;
-        link_set was_up = 0;       // for knet, during that loss
-        link_set proven_loss = 0;  // more than the probes has shown it
+        notes::link_set heavy_loss = 0;
+        notes::link_set was_up = 0;       // for knet, during that loss
+        notes::link_set proven_loss = 0;  // more than the probes has shown it
         DISKHB_RECORDED_CLASS(peer_state, gate, is_lost, lacks_ring, known_at, steady_since,
                               is_present, has_network, is_stalled, is_distrusted, stall, earlier,
                               to_add, without_view, steady_needed, stalled_incarnation, is_excluded,
@@ -173,7 +173,7 @@ class path_policy {
                               heavy_loss, fluent_at, was_up, proven_loss)
     };
     struct moment {
-        const path_rules& rules;
+        const config::path_rules& rules;
         const path_input& input;
         time now;
         time passed;
@@ -193,23 +193,23 @@ class path_policy {
                              const peer_state& state) const;
     bool is_steady_again(const moment& at, const peer_sight& peer, const peer_state& state) const;
     // This node's view and those of the running nodes; and of those that the ring would join.
-    std::pair<view_map, view_map> views_of(const moment& at, const path_view& view) const;
-    void add_standings(const moment& at, const view_map& joined, path_view& view);
-    void follow_gates(const moment& at, path_view& view);
+    std::pair<view_map, view_map> views_of(const moment& at, const notes::path_view& view) const;
+    void add_standings(const moment& at, const view_map& joined, notes::path_view& view);
+    void follow_gates(const moment& at, notes::path_view& view);
     partition_map judge_split(const moment& at, const view_map& running, const view_map& joined);
     peer_case case_of(const moment& at, const peer_sight& peer, const partition_map& found,
                       const view_map& running) const;
-    rules::ring_gate gate_to(std::uint32_t node_id) const;
-    rules::ring_gate own_gate() const;
+    notes::ring_gate gate_to(std::uint32_t node_id) const;
+    notes::ring_gate own_gate() const;
     void choose_gate(const moment& at, const peer_sight& peer);
     mute_reason judge_mute(const moment& at, const peer_sight& peer, bool is_shut) const;
-    void follow_blame(const moment& at, path_view& view);
+    void follow_blame(const moment& at, notes::path_view& view);
     takeover_reason judge_takeover(const moment& at) const;
-    ring_offer offer_to(const moment& at, const peer_sight& peer);
+    notes::ring_offer offer_to(const moment& at, const peer_sight& peer);
     offer_reason judge_offer(const moment& at, const peer_sight& peer) const;
     void choose_ring(const moment& at, const peer_sight& peer, const node_pair* gap,
-                     path_entry& entry);
-    void choose_network(const moment& at, const peer_sight& peer, path_entry& entry);
+                     notes::path_entry& entry);
+    void choose_network(const moment& at, const peer_sight& peer, notes::path_entry& entry);
 
     std::map<std::uint32_t, peer_state> states_;
     path_decision decision_;
@@ -223,4 +223,4 @@ class path_policy {
                           last_step_, is_ring_needed_, had_network_)
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -5,7 +5,7 @@
 
 #include <boost/describe/enum.hpp>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // clang-format off
 // Whether this node claims a tie on the quorum disk.
@@ -57,4 +57,4 @@ struct peer_reasons {
     duplicate_reason duplicates = duplicate_reason::no_receipts;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

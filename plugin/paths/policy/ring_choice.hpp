@@ -9,7 +9,7 @@
 #include <span>
 #include <utility>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // A ring on which the node is heard in time.
 struct sound_ring {
@@ -50,4 +50,4 @@ constexpr std::optional<unsigned> choose_ring(std::span<const sound_ring> offers
     return best == nullptr ? std::nullopt : std::optional(best->link);
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -4,13 +4,13 @@
 #include <algorithm>
 #include <array>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
 using net::client_sign;
-using rules::network_state;
+using notes::network_state;
 
-int merit_of(port_state port) noexcept {
+int merit_of(notes::port_state port) noexcept {
     constexpr std::array merits{2, 0, 1, 3};
     return merits[static_cast<std::size_t>(port)];
 }
@@ -19,10 +19,11 @@ shortfall lack_by_summary(const side_evidence& side, const side_evidence& other)
     if (side.has_lost_other_network != other.has_lost_other_network) {
         return side.has_lost_other_network ? shortfall::silent : shortfall::none;
     }
-    if (side.port == port_state::no_carrier && other.port != port_state::no_carrier) {
+    if (side.port == notes::port_state::no_carrier && other.port != notes::port_state::no_carrier) {
         return shortfall::no_carrier;
     }
-    return side.port == port_state::gateway_lost && other.port == port_state::gateway_answers
+    return side.port == notes::port_state::gateway_lost &&
+                   other.port == notes::port_state::gateway_answers
                ? shortfall::gateway
                : shortfall::none;
 }
@@ -43,10 +44,11 @@ shortfall lack_of(const side_evidence::network& one, const side_evidence::networ
 
 }  // namespace
 
-side_ranking::side_ranking(const path_rules& settings,
-                           const std::map<std::uint32_t, const path_view*>& views, bool is_drill)
+side_ranking::side_ranking(const config::path_rules& settings,
+                           const std::map<std::uint32_t, const notes::path_view*>& views,
+                           bool is_drill)
     : settings_(settings), is_drill_(is_drill) {
-    const cluster_map map(settings.node_id, views, &path_entry::is_reached);
+    const cluster_map map(settings.node_id, views, &notes::path_entry::is_reached);
     for (const network_side& side : map.sides()) {
         side_evidence& found = sides_.emplace_back();
         found.votes = settings.votes_of(side);
@@ -68,7 +70,7 @@ side_ranking::side_ranking(const path_rules& settings,
     }
 }
 
-void side_ranking::add(std::uint32_t node_id, const path_view& view, side_evidence& side) {
+void side_ranking::add(std::uint32_t node_id, const notes::path_view& view, side_evidence& side) {
     side.heard.push_back(node_id);
     side.port = std::ranges::max(side.port, view.port, {}, merit_of);
     side.has_device_vote |= view.has_device_vote;
@@ -80,9 +82,9 @@ void side_ranking::add(std::uint32_t node_id, const path_view& view, side_eviden
     }
     side.has_device |= view.has_device_vote && !is_lost(view.report->qnetd);
     side.hears_qnetd |= view.report->qnetd == network_state::answers;
-    for (const rules::network_view& each : view.report->networks) {
+    for (const notes::network_view& each : view.report->networks) {
         const std::size_t index =
-            rules::find_counterpart(keys_, each.key, *view.report).value_or(keys_.size());
+            notes::find_counterpart(keys_, each.key, *view.report).value_or(keys_.size());
         if (index == keys_.size()) {
             keys_.push_back(each.key);
             ranks_.push_back(client_sign::none);
@@ -148,8 +150,9 @@ side_ranking::comparison side_ranking::by_networks(const side_evidence& left,
 
 // When a switch fails, the votes of a qnetd that cannot be asked end one after the other.
 bool side_ranking::lacks_device(const side_evidence& side, const side_evidence& other) const {
-    const bool may_end_too = settings_.arbiter != quorum_arbiter::disk && !other.hears_qnetd &&
-                             merit_of(other.port) < merit_of(port_state::unknown);
+    const bool may_end_too = settings_.arbiter != config::quorum_arbiter::disk &&
+                             !other.hears_qnetd &&
+                             merit_of(other.port) < merit_of(notes::port_state::unknown);
     return has_reports_ && !side.has_device && other.has_device && !may_end_too;
 }
 
@@ -188,4 +191,4 @@ shortfall side_ranking::shortfall_of(const side_evidence& worse,
     return lacks_device(worse, better) ? shortfall::quorum_device : shortfall::none;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

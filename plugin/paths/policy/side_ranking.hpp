@@ -6,7 +6,7 @@
 #include "plugin/config/path_rules.hpp"
 #include "plugin/paths/policy/cluster_map.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // What makes a side the worse one; `none` if only its size or its age does.
 enum class shortfall { none, no_carrier, silent, filtered, gateway, lossy, quorum_device };
@@ -14,7 +14,7 @@ enum class shortfall { none, no_carrier, silent, filtered, gateway, lossy, quoru
 // The best that any node of a side shows.
 struct side_evidence {
     struct network {
-        rules::network_state state = rules::network_state::unknown;
+        notes::network_state state = notes::network_state::unknown;
         unsigned answered_percent = 100;
         auto operator<=>(const network&) const = default;
     };
@@ -27,15 +27,15 @@ struct side_evidence {
     bool hears_qnetd = false;
     bool is_newcomer = true;
     // The summary, for a comparison with a node whose view has no report.
-    port_state port = port_state::no_carrier;
+    notes::port_state port = notes::port_state::no_carrier;
     bool has_lost_other_network = true;
 };
 
 class side_ranking {
   public:
     // `views`: of this node, and the fresh ones; none is null. `settings` must outlive the ranking.
-    side_ranking(const path_rules& settings, const std::map<std::uint32_t, const path_view*>& views,
-                 bool is_drill);
+    side_ranking(const config::path_rules& settings,
+                 const std::map<std::uint32_t, const notes::path_view*>& views, bool is_drill);
 
     const std::vector<side_evidence>& sides() const noexcept { return sides_; }
     const side_evidence& of(std::uint32_t node_id) const;
@@ -56,7 +56,7 @@ class side_ranking {
         }
     };
 
-    void add(std::uint32_t node_id, const path_view& view, side_evidence& side);
+    void add(std::uint32_t node_id, const notes::path_view& view, side_evidence& side);
     shortfall lack_on(net::client_sign rank, const side_evidence& side,
                       const side_evidence& other) const;
     comparison by_networks(const side_evidence& left, const side_evidence& right) const;
@@ -64,14 +64,14 @@ class side_ranking {
     bool could_be_the_cluster(const side_evidence& side) const;
     bool is_better(const side_evidence& left, const side_evidence& right) const;
 
-    const path_rules& settings_;
+    const config::path_rules& settings_;
     bool is_drill_;
     bool has_reports_ = true;
-    std::vector<rules::network_key> keys_;
+    std::vector<notes::network_key> keys_;
     std::vector<net::client_sign> ranks_;  // for each key, by any node
     bool is_cluster_with_clients_ = false;
     std::vector<side_evidence> sides_;
     unsigned living_ = 0;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

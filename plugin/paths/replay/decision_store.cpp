@@ -11,7 +11,7 @@
 
 #include "base/atomic_file.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
 namespace fs = std::filesystem;
@@ -104,4 +104,4 @@ void decision_store::complain(const std::string& problem) {
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -13,7 +13,7 @@
 
 #include "plugin/sensor/background_job.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // Which decisions of one kind are saved: the first of a storm, and then ever fewer. A pure state
 // machine; not thread-safe.
@@ -88,10 +88,10 @@ class decision_store {
     std::string folder_;
     std::map<decision_kind, save_pace> paces_;
     std::deque<order> waiting_;
-    background_job<std::error_code> job_{"dhb-decisions"};
+    sensor::background_job<std::error_code> job_{"dhb-decisions"};
     std::string name_;  // of the file that the job writes
     time began_{0};
     bool has_complained_ = false;  // since the last success
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

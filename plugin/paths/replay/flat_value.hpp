@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 // Each element of an outer list is a row, so that one that grows does not shift the others.
 class flat_value {
@@ -116,4 +116,4 @@ std::string layout_of() {
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

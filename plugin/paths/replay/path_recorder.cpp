@@ -5,9 +5,9 @@
 
 #include "plugin/paths/replay/path_step.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
-const path_decision& path_recorder::step(path_policy& policy, const path_rules& rules,
+const path_decision& path_recorder::step(path_policy& policy, const config::path_rules& rules,
                                          const path_input& input, path_policy::time now) {
     tape_.begin_step(policy, now);
     const path_decision& decision = policy.step(rules, input, now);
@@ -28,7 +28,7 @@ void path_recorder::follow(std::uint32_t own_id, const path_decision& decision,
                            path_policy::time now) {
     std::set<std::uint32_t> closed;
     for (const auto& [node_id, choice] : decision.peers) {
-        if (choice.gate == rules::ring_gate::closed) {
+        if (choice.gate == notes::ring_gate::closed) {
             closed.insert(node_id);
         }
     }
@@ -43,4 +43,4 @@ void path_recorder::follow(std::uint32_t own_id, const path_decision& decision,
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -7,7 +7,7 @@
 #include "plugin/paths/replay/reason_watch.hpp"
 #include "plugin/paths/replay/step_tape.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 class path_recorder {
   public:
@@ -19,8 +19,8 @@ class path_recorder {
         : log_(log), store_(log, std::move(folder)) {}
 
     // Each step of the policy must be taken here.
-    const path_decision& step(path_policy& policy, const path_rules& rules, const path_input& input,
-                              path_policy::time now);
+    const path_decision& step(path_policy& policy, const config::path_rules& rules,
+                              const path_input& input, path_policy::time now);
     bool is_saving() const noexcept { return !store_.is_idle(); }
 
   private:
@@ -34,4 +34,4 @@ class path_recorder {
     std::set<std::uint32_t> closed_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -8,7 +8,7 @@
 
 #include "plugin/paths/replay/path_step.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
 template <class Enum>
@@ -16,9 +16,9 @@ const char* word(Enum value) {
     return boost::describe::enum_to_string(value, "?");
 }
 
-std::string links_text(link_set links) {
+std::string links_text(notes::link_set links) {
     std::vector<unsigned> numbers;
-    for (unsigned link = 0; link < rules::network_key::links_most; ++link) {
+    for (unsigned link = 0; link < notes::network_key::links_most; ++link) {
         if (((links >> link) & 1) != 0) {
             numbers.push_back(link);
         }
@@ -30,32 +30,32 @@ std::string ms_text(std::chrono::nanoseconds time) {
     return fmt::format("{} ms", std::chrono::floor<std::chrono::milliseconds>(time).count());
 }
 
-std::string networks_text(const std::optional<rules::network_report>& report) {
+std::string networks_text(const std::optional<notes::network_report>& report) {
     if (!report) {
         return "not known";
     }
     std::vector<const char*> states;
-    for (const rules::network_view& each : report->networks) {
+    for (const notes::network_view& each : report->networks) {
         states.push_back(word(each.state));
     }
     return fmt::format("[{}]", fmt::join(states, " "));
 }
 
-std::string standings_text(const std::optional<path_view>& view) {
+std::string standings_text(const std::optional<notes::path_view>& view) {
     std::vector<const char*> all;
     if (view && view->report) {
-        for (const rules::network_view& each : view->report->networks) {
+        for (const notes::network_view& each : view->report->networks) {
             all.push_back(word(each.stands));
         }
     }
     return fmt::format("[{}]", fmt::join(all, " "));
 }
 
-std::string own_inputs(const path_rules& settings, const path_input& input) {
-    const rules::own_network& own = input.network;
+std::string own_inputs(const config::path_rules& settings, const path_input& input) {
+    const sensor::own_network& own = input.network;
     return fmt::format(
         "services={} proxmox={} corosync={} quorate={} networks={}",
-        settings.services == service_rule::unset ? "unset" : name_of(settings.services),
+        settings.services == config::service_rule::unset ? "unset" : name_of(settings.services),
         word(input.proxmox), input.has_corosync, input.votes.is_quorate, networks_text(own.report));
 }
 
@@ -95,7 +95,8 @@ std::string peer_words(const peer_choice& choice) {
 
 }  // namespace
 
-std::vector<std::string> reason_watch::take(const path_rules& rules, const path_input& input,
+std::vector<std::string> reason_watch::take(const config::path_rules& rules,
+                                            const path_input& input,
                                             const path_decision& decision) {
     std::vector<std::string> lines;
     const auto tell = [&](const std::string& subject, const std::string& words,
@@ -114,4 +115,4 @@ std::vector<std::string> reason_watch::take(const path_rules& rules, const path_
     return lines;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

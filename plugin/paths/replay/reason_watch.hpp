@@ -7,16 +7,16 @@
 
 #include "plugin/paths/policy/path_policy.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 class reason_watch {
   public:
     // The first call tells all reasons.
-    std::vector<std::string> take(const path_rules& rules, const path_input& input,
+    std::vector<std::string> take(const config::path_rules& rules, const path_input& input,
                                   const path_decision& decision);
 
   private:
     std::map<std::string, std::string> told_;  // by subject
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

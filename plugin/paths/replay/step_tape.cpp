@@ -8,7 +8,7 @@
 #include "base/assert.hpp"
 #include "base/crc32c.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 namespace {
 
 using number_row = std::span<const std::uint64_t>;
@@ -102,4 +102,4 @@ std::string step_tape::framed(std::string_view content) {
     return fmt::format("{}{} {} {:08x}\n", magic, version, content.size(), sum).append(content);
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

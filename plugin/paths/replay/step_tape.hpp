@@ -8,7 +8,7 @@
 
 #include "plugin/paths/replay/flat_value.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 class step_tape {
   public:
@@ -71,4 +71,4 @@ class step_tape {
     flat_value former_;  // the last step of this chapter
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

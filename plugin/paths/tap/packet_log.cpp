@@ -10,7 +10,7 @@
 #include <cerrno>
 #include <utility>
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 namespace {
 
@@ -99,4 +99,4 @@ std::span<const std::byte> packet_log::at(std::uint64_t place, std::size_t bytes
                                             : std::span(kept_).subspan(place % kept_bytes, bytes);
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -9,7 +9,7 @@
 
 #include "plugin/firewall/netfilter_socket.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 struct logged_packet {
     bool is_outbound = false;
@@ -41,11 +41,11 @@ class packet_log {
     static constexpr std::size_t kept_bytes = 4 << 20;
     static constexpr std::size_t batch_bytes_most = 80 << 10;
 
-    netfilter_socket socket_;
+    firewall::netfilter_socket socket_;
     std::optional<std::uint16_t> group_;
     std::optional<bool> is_prompt_;
     std::vector<std::byte> kept_ = std::vector<std::byte>(kept_bytes);
     std::uint64_t next_place_ = 0;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

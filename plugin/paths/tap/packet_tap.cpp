@@ -15,7 +15,7 @@
 #include "plugin/firewall/detour_table.hpp"
 #include "plugin/notes/receipt.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 namespace {
 
@@ -40,8 +40,8 @@ std::chrono::nanoseconds tap_time() noexcept {
 // verdict on those packets, and do nothing without a reader. `own`: this node's address and knet's
 // port on each network link. Receipts go to `receipt_port`.
 // A packet is seen before any firewall can drop it, and acknowledged after all have accepted it.
-nft_table tap_table(const std::set<std::pair<net::ip_address, std::uint16_t>>& own,
-                    std::uint16_t receipt_port, std::uint16_t group) {
+firewall::nft_table tap_table(const std::set<std::pair<net::ip_address, std::uint16_t>>& own,
+                              std::uint16_t receipt_port, std::uint16_t group) {
     if (own.empty()) {
         return {};
     }
@@ -50,12 +50,12 @@ nft_table tap_table(const std::set<std::pair<net::ip_address, std::uint16_t>>& o
         "chain input { type filter hook input priority 2000000000; policy accept;\n";
     for (const auto& [address, port] : own) {
         constexpr const char* rule = "udp dport {} {} log group {}\n";
-        output += fmt::format(rule, port, address_match("saddr", address), group);
-        input += fmt::format(rule, port, address_match("daddr", address), group);
+        output += fmt::format(rule, port, firewall::address_match("saddr", address), group);
+        input += fmt::format(rule, port, firewall::address_match("daddr", address), group);
     }
     // Read from the log, a receipt never comes before the packets that it names.
     input += fmt::format("udp dport {} @th,64,32 {:#x} log group {} queue-threshold 1 drop\n",
-                         receipt_port, boost::endian::endian_reverse(receipt::magic), group);
+                         receipt_port, boost::endian::endian_reverse(notes::receipt::magic), group);
     return {.chains = output + "}\n" + input + "}\n", .rule_count = 2 * own.size() + 1};
 }
 
@@ -68,7 +68,7 @@ std::string log_error_text(int error) {
 
 }  // namespace
 
-packet_tap::packet_tap(std::vector<running_ring*> rings)
+packet_tap::packet_tap(std::vector<ringd::running_ring*> rings)
     : rings_(std::move(rings)), thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
 packet_tap::report packet_tap::exchange(std::vector<flow_order> orders) {
@@ -198,9 +198,9 @@ void packet_tap::take(const logged_packet& logged, time now) {
         flow->take_sent(*packet, logged.interface, log_.place_of(packet->payload),
                         now - emptied_at_ < copy_policy::delay_most, now);
     } else if (is_knet) {
-        const packet_mark mark = mark_of(packet->payload, packet->payload_bytes);
+        const notes::packet_mark mark = notes::mark_of(packet->payload, packet->payload_bytes);
         flow->take_received(mark, packet->traffic_class, now);
-        for (running_ring* const ring : rings_) {
+        for (ringd::running_ring* const ring : rings_) {
             ring->packets().note_original(mark);
         }
     } else if (!logged.is_outbound && head.destination_port == ends.receipt_port) {
@@ -216,8 +216,8 @@ void packet_tap::step(time now) {
     }
     turn_ += has_copied ? 1 : 0;  // each flow has the first claim on the budget in turn
     std::uint64_t received = 0;
-    for (running_ring* const ring : rings_) {
-        received += ring->packets().count_of(tunnel_counter::copies_received);
+    for (ringd::running_ring* const ring : rings_) {
+        received += ring->packets().count_of(ringd::tunnel_counter::copies_received);
     }
     if (std::exchange(copies_received_, received) != received || has_copied) {
         prompt_until_ = now + prompt_time;
@@ -247,4 +247,4 @@ void packet_tap::wait(time now) {
     (void)poll(&readable, 1, static_cast<int>(left.count()));
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -11,7 +11,7 @@
 #include "plugin/firewall/table_keeper.hpp"
 #include "plugin/paths/tap/tapped_flow.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 class packet_tap {
   public:
@@ -22,7 +22,7 @@ class packet_tap {
     };
 
     // The rings must have started, and must outlive the tap.
-    explicit packet_tap(std::vector<running_ring*> rings);
+    explicit packet_tap(std::vector<ringd::running_ring*> rings);
 
     // The orders hold until the next call. Returns what has happened since the last one.
     report exchange(std::vector<flow_order> orders);
@@ -38,13 +38,13 @@ class packet_tap {
     void step(time now);
     void wait(time now);
 
-    const std::vector<running_ring*> rings_;
-    table_keeper table_{"diskhb_tap"};
+    const std::vector<ringd::running_ring*> rings_;
+    firewall::table_keeper table_{"diskhb_tap"};
 
     // Used only by the thread.
     packet_log log_;
     std::vector<tapped_flow> flows_;
-    std::map<const running_ring*, copy_budget> budgets_;
+    std::map<const ringd::running_ring*, copy_budget> budgets_;
     std::size_t turn_ = 0;
     unsigned batches_ = 0;  // read since the last wait
     unsigned table_attempts_ = 0;
@@ -65,4 +65,4 @@ class packet_tap {
     std::jthread thread_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

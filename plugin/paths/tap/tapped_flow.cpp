@@ -8,7 +8,7 @@
 #include "base/clock.hpp"
 #include "plugin/net/endpoint.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 namespace {
 
@@ -51,11 +51,11 @@ void tapped_flow::take_sent(const net::udp_view& packet, std::uint32_t interface
     last_at_ = now;
     last_bytes_ = packet.payload_bytes;
     const bool is_whole = packet.payload.size() == packet.payload_bytes;
-    policy_.take({now, place, mark_of(packet.payload, packet.payload_bytes), packet.payload_bytes,
-                  kind == net::knet_kind::data && is_whole && is_fresh});
+    policy_.take({now, place, notes::mark_of(packet.payload, packet.payload_bytes),
+                  packet.payload_bytes, kind == net::knet_kind::data && is_whole && is_fresh});
 }
 
-void tapped_flow::take_received(packet_mark mark, std::uint8_t traffic_class, time now) {
+void tapped_flow::take_received(notes::packet_mark mark, std::uint8_t traffic_class, time now) {
     traffic_class_ = traffic_class;
     book_.add(mark);
     if (book_.is_full()) {
@@ -64,7 +64,7 @@ void tapped_flow::take_received(packet_mark mark, std::uint8_t traffic_class, ti
 }
 
 void tapped_flow::take_receipt(std::span<const std::byte> bytes, time now) noexcept {
-    if (const auto answer = parse_receipt(bytes)) {
+    if (const auto answer = notes::parse_receipt(bytes)) {
         policy_.take(*answer, now);
     }
 }
@@ -127,4 +127,4 @@ void tapped_flow::send_receipt(time now) {
                  static_cast<socklen_t>(to.size()));
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -9,7 +9,7 @@
 #include "plugin/paths/tap/packet_log.hpp"
 #include "plugin/ring/running_ring.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::paths {
 
 struct flow_ends {
     std::uint32_t node_id = 0;
@@ -22,7 +22,7 @@ struct flow_ends {
 
 struct flow_order {
     flow_ends ends;
-    running_ring* ring = nullptr;  // null: copy nothing
+    ringd::running_ring* ring = nullptr;  // null: copy nothing
     std::chrono::nanoseconds wait = copy_policy::wait_least;
     std::chrono::nanoseconds batch_interval{0};
     net::knet_traits knet;
@@ -31,7 +31,7 @@ struct flow_order {
 };
 
 struct flow_report {
-    flow_tally tally;
+    sensor::flow_tally tally;
     std::uint32_t interface = 0;  // by which the last packet left
 };
 
@@ -49,7 +49,7 @@ class tapped_flow {
     // `is_fresh`: the packet is known not to have waited in the log.
     void take_sent(const net::udp_view& packet, std::uint32_t interface, std::uint64_t place,
                    bool is_fresh, time now) noexcept;
-    void take_received(packet_mark mark, std::uint8_t traffic_class, time now);
+    void take_received(notes::packet_mark mark, std::uint8_t traffic_class, time now);
     void take_receipt(std::span<const std::byte> bytes, time now) noexcept;
     // Packets may have passed unseen.
     void note_blindness(time now);
@@ -69,7 +69,7 @@ class tapped_flow {
 
     flow_order order_;
     copy_policy policy_;
-    receipt_book book_;
+    notes::receipt_book book_;
     owned_fd socket_;
     time receipt_at_{0};
     int traffic_class_ = 0;
@@ -80,4 +80,4 @@ class tapped_flow {
     std::uint64_t copied_ = 0;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::paths

@@ -16,15 +16,15 @@
 #include "plugin/quorum/keys/quorum_config.hpp"
 #include "plugin/text/reply_text.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::quorumd {
 namespace {
 
 class overrider {
   public:
     explicit overrider(const override_command& command)
         : command_(command),
-          config_(quorumd::read_quorum_config(command.config, quorumd::real_quorum_host())),
-          status_(ask_status<control::quorum_daemon_status>(command.socket)) {
+          config_(read_quorum_config(command.config, real_quorum_host())),
+          status_(cli::ask_status<control::quorum_daemon_status>(command.socket)) {
         for (const auto& word : command.powered_off) {
             if (std::ranges::count(request_.powered_off, id_of(word)) == 0) {
                 request_.powered_off.push_back(id_of(word));
@@ -32,7 +32,7 @@ class overrider {
         }
         // A daemon that has no volume may not know the members yet. It checks this again.
         const auto why =
-            quorumd::why_not_the_absent(config_, status_.corosync.members, request_.powered_off);
+            why_not_the_absent(config_, status_.corosync.members, request_.powered_off);
         if (!status_.corosync.members.empty() && !why.empty()) {
             throw setup_error(exit_unsafe, why);
         }
@@ -44,7 +44,7 @@ class overrider {
             "What {0} wrote without the running nodes may be lost, such as changes of the CIB, of "
             "/etc/pve or of replicated data. Keep {0} off until the network to it works: two "
             "partitions could have quorum otherwise.",
-            printable(quorumd::node_names(config_, request_.powered_off)));
+            printable(node_names(config_, request_.powered_off)));
         say(outcome.risk);
         if (command_.apply) {
             give_word();
@@ -60,7 +60,7 @@ class overrider {
                             fmt::join(outcome.waiting_for, ", ")));
         }
         if (command_.json) {
-            print_output(outcome);
+            cli::print_output(outcome);
         }
         return outcome.waiting_for.empty() && outcome.next.empty() ? exit_ok : exit_failed;
     }
@@ -100,8 +100,8 @@ class overrider {
         for (unsigned round = 0;; ++round) {
             if (round == 0 || !succession().overridden) {
                 control::control_client client(command_.socket, "diskhb-quorumd");
-                status_ = read_status<control::quorum_daemon_status>(
-                    client.demand(control::as_json(request_), status_timeout));
+                status_ = cli::read_status<control::quorum_daemon_status>(
+                    client.demand(control::as_json(request_), cli::status_timeout));
             }
             const bool votes = status_.vote.basis.value_or("none") != "none";
             if (votes && (status_.corosync.quorate || !step_for_minority().empty())) {
@@ -119,7 +119,7 @@ class overrider {
                 say("Waiting until no vote of those nodes can count any longer.");
             }
             std::this_thread::sleep_for(std::chrono::milliseconds(200));
-            status_ = ask_status<control::quorum_daemon_status>(command_.socket);
+            status_ = cli::ask_status<control::quorum_daemon_status>(command_.socket);
         }
     }
 
@@ -147,12 +147,12 @@ class overrider {
         std::erase_if(conf.nodes, [&](const auto& node) {
             return std::ranges::count(status_.corosync.members, node.node_id) == 0;
         });
-        auto others = other_nodes(conf);
-        run_on(others,
-               {"quorum", "override", "--apply", "--local", "--config",
-                std::filesystem::absolute(command_.config), "--socket", command_.socket,
-                fmt::format("--powered-off={}", fmt::join(request_.powered_off, ","))},
-               std::chrono::seconds(static_cast<std::int64_t>(command_.timeout_s)));
+        auto others = host::other_nodes(conf);
+        host::run_on(others,
+                     {"quorum", "override", "--apply", "--local", "--config",
+                      std::filesystem::absolute(command_.config), "--socket", command_.socket,
+                      fmt::format("--powered-off={}", fmt::join(request_.powered_off, ","))},
+                     std::chrono::seconds(static_cast<std::int64_t>(command_.timeout_s)));
         std::vector<std::string> left;
         for (const auto& node : others) {
             if (node.result.exit_code != 0) {
@@ -165,7 +165,7 @@ class overrider {
     }
 
     const override_command& command_;
-    const quorumd::quorum_config config_;
+    const quorum_config config_;
     control::quorum_daemon_status status_;
     control::override_request request_;
 };
@@ -174,4 +174,4 @@ class overrider {
 
 int run_override(const override_command& command) { return overrider(command).run(); }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::quorumd

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace diskhb::cli {
+namespace diskhb::quorumd {
 
 struct override_command {
     std::string config;
@@ -20,4 +20,4 @@ struct override_command {
 // Returns the exit code, or throws setup_error.
 int run_override(const override_command& command);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::quorumd

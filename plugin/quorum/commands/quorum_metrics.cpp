@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/quorum/commands/quorum_metrics.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::quorumd {
 namespace {
 
-void add_quorum_volume(const sampler& out, const control::quorum_volume& volume) {
+void add_quorum_volume(const text::sampler& out, const control::quorum_volume& volume) {
     const auto pending_ms = static_cast<double>(volume.io_pending_ms);
     out.gauge("ok", "Whether the quorum volume can be read and written.",
-              volume_state_text(volume.state, pending_ms) == "ok");
+              cli::volume_state_text(volume.state, pending_ms) == "ok");
     out.io_error(volume.io_errno);
     out.seconds("io_pending", "Age of the pending I/O on the quorum volume.", pending_ms);
     out.latency("write_latency", "Latency of writes to the quorum volume.",
@@ -25,7 +25,7 @@ void add_quorum_volume(const sampler& out, const control::quorum_volume& volume)
 
 }  // namespace
 
-void add_quorum_metrics(const sampler& out, const control::quorum_daemon_status& status) {
+void add_quorum_metrics(const text::sampler& out, const control::quorum_daemon_status& status) {
     const auto& corosync = status.corosync;
     out.gauge("ready", "Whether this node's blocks are reaching the volumes in time.",
               status.ready);
@@ -52,4 +52,4 @@ void add_quorum_metrics(const sampler& out, const control::quorum_daemon_status&
     }
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::quorumd

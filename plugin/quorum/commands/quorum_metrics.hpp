@@ -5,8 +5,8 @@
 #include "plugin/control/quorum_status.hpp"
 #include "plugin/text/metric_sampler.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::quorumd {
 
-void add_quorum_metrics(const sampler& out, const control::quorum_daemon_status& status);
+void add_quorum_metrics(const text::sampler& out, const control::quorum_daemon_status& status);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::quorumd

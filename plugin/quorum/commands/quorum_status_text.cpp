@@ -172,9 +172,9 @@ std::string quorum_attributes(const control::quorum_daemon_status& status) {
     return attribute_lines(status, status.volumes.size() - lost.size(), reason);
 }
 
-std::string quorum_attributes_without_daemon(const std::string& problem, absence why) {
+std::string quorum_attributes_without_daemon(const std::string& problem, control::absence why) {
     control::quorum_daemon_status status;
-    status.state = why == absence::maintenance ? "maintenance" : "unreachable";
+    status.state = why == control::absence::maintenance ? "maintenance" : "unreachable";
     status.vote.state = "no";
     return attribute_lines(status, 0, problem);
 }
@@ -190,7 +190,7 @@ std::string quorum_status_text(const control::quorum_daemon_status& status) {
         status.ready ? "" : in_colour(colour::bad, ", cannot reach enough volumes in time"),
         status.mode, status.device_votes, status.score);
     text += vote_line(status.vote) + grant_line(status) + corosync_line(status.corosync);
-    for (const auto& wait : quorum_waits(status)) {
+    for (const auto& wait : quorumd::quorum_waits(status)) {
         text += in_colour(colour::bad, wait.line()) + "\n";
     }
     for (const auto& volume : status.volumes) {

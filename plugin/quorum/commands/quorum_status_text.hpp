@@ -15,6 +15,6 @@ std::string quorum_status_text(const control::quorum_daemon_status& status);
 std::string quorum_attributes(const control::quorum_daemon_status& status);
 // Those lines when diskhb-quorumd is not responding; `problem` is the reason.
 std::string quorum_attributes_without_daemon(const std::string& problem,
-                                             absence why = absence::stopped);
+                                             control::absence why = control::absence::stopped);
 
 }  // namespace diskhb::cli

@@ -48,7 +48,7 @@ control::dumped_quorum_table dump_quorum_table(const std::string& path, const st
         if (each.error == errc::empty_block) {
             ++never_seen;
         } else {
-            text += cli::to_text(each);
+            text += to_text(each);
         }
     }
     if (!is_json) {
@@ -136,7 +136,7 @@ void print_step(const quorum_command& command, const control::quorum_daemon_stat
     fmt::print("next: {}\n", next);
 }
 
-quorum_volume_keys read_volumes(const std::string& path) {
+quorumd::quorum_volume_keys read_volumes(const std::string& path) {
     const auto config = quorumd::read_quorum_config(path, quorumd::real_quorum_host());
     return {path, config.volumes, config.new_volumes, {}};
 }
@@ -157,26 +157,27 @@ int run_change(const quorum_command& command) {
         }
     }
     const control::volumes_request request{"volumes", "begin", file.new_volumes};
-    const auto reply =
-        perform(command, request, [&](const auto& status) { return wait_to_begin(status, file); });
-    print_step(command, reply, next_after_begin(reply, file));
+    const auto reply = perform(
+        command, request, [&](const auto& status) { return quorumd::wait_to_begin(status, file); });
+    print_step(command, reply, quorumd::next_after_begin(reply, file));
     return exit_ok;
 }
 
-int run_end(const quorum_command& command, change_end end) {
-    quorum_volume_keys file;
+int run_end(const quorum_command& command, quorumd::change_end end) {
+    quorumd::quorum_volume_keys file;
     try {
         file = read_volumes(command.config);
     } catch (const setup_error& error) {
         file.problem = error.what();  // a change in progress can end without the file
     }
-    const auto meant =
-        volumes_meant(end, ask_status<control::quorum_daemon_status>(command.socket), file);
+    const auto meant = quorumd::volumes_meant(
+        end, ask_status<control::quorum_daemon_status>(command.socket), file);
     const control::volumes_request request{
-        "volumes", end == change_end::finish ? "finish" : "take-back", {}};
-    const auto reply = perform(command, request,
-                               [&](const auto& status) { return wait_to_end(end, status, meant); });
-    print_step(command, reply, next_after_end(meant));
+        "volumes", end == quorumd::change_end::finish ? "finish" : "take-back", {}};
+    const auto reply = perform(command, request, [&](const auto& status) {
+        return quorumd::wait_to_end(end, status, meant);
+    });
+    print_step(command, reply, quorumd::next_after_end(meant));
     return exit_ok;
 }
 
@@ -195,8 +196,8 @@ void add_config_options(CLI::App& command, auto& options, bool asks_daemon) {
 }
 
 verb add_override(CLI::App& parent) {
-    auto options = std::make_shared<override_command>(
-        override_command{daemon::config_path_default, control::quorum_socket_default, {}, 300});
+    auto options = std::make_shared<quorumd::override_command>(quorumd::override_command{
+        daemon::config_path_default, control::quorum_socket_default, {}, 300});
     CLI::App* const command = parent.add_subcommand(
         "override", "Give the running nodes quorum, on your word that all others are off");
     command
@@ -207,7 +208,7 @@ verb add_override(CLI::App& parent) {
     command->add_flag("--apply", options->apply, "do it; without this, only print the risk");
     command->add_flag("--local", options->local, "do not use ssh; run this on each member");
     add_config_options(*command, *options, true);
-    return {command, [options] { return run_override(*options); }};
+    return {command, [options] { return quorumd::run_override(*options); }};
 }
 
 verb add_volumes(CLI::App& quorum, const std::shared_ptr<quorum_command>& options) {
@@ -224,7 +225,8 @@ verb add_volumes(CLI::App& quorum, const std::shared_ptr<quorum_command>& option
         add_config_options(*each, *options, true);
     }
     return {volumes, [=] {
-                const auto end = finish->parsed() ? change_end::finish : change_end::take_back;
+                const auto end =
+                    finish->parsed() ? quorumd::change_end::finish : quorumd::change_end::take_back;
                 return begin->parsed() ? run_change(*options) : run_end(*options, end);
             }};
 }

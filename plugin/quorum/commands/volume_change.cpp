@@ -9,7 +9,7 @@
 #include "diskhb/error.hpp"
 #include "plugin/text/reply_text.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::quorumd {
 
 namespace {
 
@@ -87,7 +87,7 @@ std::string wait_for_others(const control::quorum_daemon_status& status) {
             continue;
         }
         const auto theirs = node.volume_set.value_or(control::stated_volumes{});
-        const auto name = node_text(node.node, node.name);
+        const auto name = cli::node_text(node.node, node.name);
         // A joint node follows only a higher generation.
         if (phase == "joint" && theirs.generation >= ours.generation) {
             joint.push_back(name);
@@ -128,7 +128,7 @@ std::string next_after_begin(const control::quorum_daemon_status& status,
     for (const auto& node : status.nodes) {
         const auto phase = volume_phase(node);
         if (is_live(node) && phase != "joint" && phase != "leaving") {
-            apart.push_back(node_text(node.node, node.name));
+            apart.push_back(cli::node_text(node.node, node.name));
         }
     }
     return apart.empty() ? "on one node, run diskhb quorum volumes finish"
@@ -194,4 +194,4 @@ std::string next_after_end(const path_set& in_force) {
         paths_text(in_force));
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::quorumd

@@ -11,7 +11,7 @@
 
 #include "plugin/control/quorum_status.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::quorumd {
 
 using path_set = std::set<std::string>;
 
@@ -43,4 +43,4 @@ std::string wait_to_end(change_end end, const control::quorum_daemon_status& sta
 // What the administrator does after the step.
 std::string next_after_end(const path_set& in_force);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::quorumd

@@ -45,21 +45,22 @@ std::string grant_line(const control::dumped_grant& grant, const format::quorum_
 
 }  // namespace
 
-quorum_slot_report report_quorum_slot(std::span<const std::byte> block,
-                                      const format::superblock& volume, format::slot_index slot) {
+volume::quorum_slot_report report_quorum_slot(std::span<const std::byte> block,
+                                              const format::superblock& volume,
+                                              format::slot_index slot) {
     const auto decoded =
         format::decode_quorum(block, volume.geometry, format::sealer(volume), slot);
     return {slot, decoded.error(), decoded ? *decoded : format::quorum_block()};
 }
 
-std::vector<quorum_slot_report> read_quorum_table(const std::string& path,
-                                                  const device::opened_volume& volume) {
+std::vector<volume::quorum_slot_report> read_quorum_table(const std::string& path,
+                                                          const device::opened_volume& volume) {
     const auto& geometry = volume.superblock.geometry;
     volume_io reader(path, *volume.device, geometry.table_bytes());
     const auto table = reader.read(geometry.quorum_offset(), geometry.table_bytes());
     format::slot_map map(geometry.slots);
     map.note_table(table, format::block_kind::quorum, geometry, format::sealer(volume.superblock));
-    std::vector<quorum_slot_report> slots;
+    std::vector<volume::quorum_slot_report> slots;
     for (format::slot_index slot = 0; slot < geometry.slots; ++slot) {
         slots.push_back(report_quorum_slot(
             table.subspan(std::size_t{slot} * geometry.block_bytes, geometry.block_bytes),
@@ -69,9 +70,10 @@ std::vector<quorum_slot_report> read_quorum_table(const std::string& path,
     return slots;
 }
 
-control::dumped_slot<control::dumped_quorum_block> output_of(const quorum_slot_report& report) {
+control::dumped_slot<control::dumped_quorum_block> output_of(
+    const volume::quorum_slot_report& report) {
     control::dumped_slot<control::dumped_quorum_block> slot{
-        report.node_id(), block_state_text(report.error), {}};
+        report.node_id(), volume::block_state_text(report.error), {}};
     if (report.error) {
         return slot;
     }
@@ -116,7 +118,7 @@ control::dumped_slot<control::dumped_quorum_block> output_of(const quorum_slot_r
     return slot;
 }
 
-std::string to_text(const quorum_slot_report& report) {
+std::string to_text(const volume::quorum_slot_report& report) {
     const auto& block = report.block;
     if (report.error || block.incarnation == format::reservation_incarnation) {
         return no_block_line(report.node_id(), report.error);

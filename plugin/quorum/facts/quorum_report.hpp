@@ -13,15 +13,17 @@
 
 namespace diskhb::cli {
 
-quorum_slot_report report_quorum_slot(std::span<const std::byte> block,
-                                      const format::superblock& volume, format::slot_index slot);
+volume::quorum_slot_report report_quorum_slot(std::span<const std::byte> block,
+                                              const format::superblock& volume,
+                                              format::slot_index slot);
 
 // Reads all slots with one I/O. Throws setup_error if the table cannot be read.
-std::vector<quorum_slot_report> read_quorum_table(const std::string& path,
-                                                  const device::opened_volume& volume);
+std::vector<volume::quorum_slot_report> read_quorum_table(const std::string& path,
+                                                          const device::opened_volume& volume);
 
-control::dumped_slot<control::dumped_quorum_block> output_of(const quorum_slot_report& report);
+control::dumped_slot<control::dumped_quorum_block> output_of(
+    const volume::quorum_slot_report& report);
 // The first line shows the most important facts.
-std::string to_text(const quorum_slot_report& report);
+std::string to_text(const volume::quorum_slot_report& report);
 
 }  // namespace diskhb::cli

@@ -18,7 +18,7 @@
 namespace diskhb::cli {
 namespace {
 
-sbd_device_facts read_sbd_device(const std::string& path) {
+health::sbd_device_facts read_sbd_device(const std::string& path) {
     constexpr std::size_t sector_bytes = 4096;
     try {
         const auto device = open_device(path, device::path_source::access::read_only);
@@ -59,8 +59,8 @@ quorum_volume_facts read_quorum_volume(const std::string& path,
 
 }  // namespace
 
-std::vector<sbd_device_facts> read_sbd_devices() {
-    std::vector<sbd_device_facts> devices;
+std::vector<health::sbd_device_facts> read_sbd_devices() {
+    std::vector<health::sbd_device_facts> devices;
     for (const auto& path : quorumd::sbd_devices(quorumd::sbd_settings())) {
         devices.push_back(read_sbd_device(path));
     }

@@ -11,7 +11,7 @@
 
 namespace diskhb::cli {
 
-std::vector<sbd_device_facts> read_sbd_devices();
+std::vector<health::sbd_device_facts> read_sbd_devices();
 
 // Throws setup_error if diskhb-quorumd could not read its configuration.
 quorum_check_facts survey_quorum(const host_config& config, bool with_sbd = true);

@@ -38,7 +38,7 @@ class checker {
     void add(severity how_bad, const std::string& text) { found_.add(how_bad, text); }
 
     // diskhb-quorumd cannot make this check, because only root can read an SBD device.
-    void sbd_check(const sbd_device_facts& device) {
+    void sbd_check(const health::sbd_device_facts& device) {
         const auto sync_timeout = input_.config.times.sync_timeout;
         if (!device.watchdog) {
             add(severity::unknown,
@@ -173,7 +173,7 @@ class checker {
                                             volume.path));
         }
         if (!volume.content.is_sealed()) {
-            const auto found = unsealed(volume.path, "forge votes", severity::note);
+            const auto found = volume::unsealed(volume.path, "forge votes", severity::note);
             add(found.how_bad, found.line());
         }
         if (!volume.device.refusal.empty()) {
@@ -208,19 +208,20 @@ class checker {
     }
 
     void paths_check(const quorum_volume_facts& volume) {
-        const auto* const worst = worst_of(volume.paths);
+        const auto* const worst = volume::worst_of(volume.paths);
         const auto drop_ms = static_cast<std::uint64_t>(input_.config.times.drop.count());
         if (worst != nullptr && (!worst->longest_ms || *worst->longest_ms >= drop_ms)) {
             add(severity::advice,
                 fmt::format("{}: a lost path can block its I/O for up to {}; a vote that depends "
                             "on this volume ends after drop = {} ms; see "
                             "/usr/share/doc/diskhb/storage.md for shorter timeouts",
-                            volume.path, to_text(*worst), drop_ms));
+                            volume.path, volume::to_text(*worst), drop_ms));
         }
     }
 
     // Reports a damaged quorum block, if its slot belongs to a node of the cluster.
-    void unreadable_block_check(const quorum_volume_facts& volume, const quorum_slot_report& slot) {
+    void unreadable_block_check(const quorum_volume_facts& volume,
+                                const volume::quorum_slot_report& slot) {
         const auto& nodes = input_.config.nodes;
         const bool is_listed = std::any_of(nodes.begin(), nodes.end(), [&](const auto& node) {
             return node.node_id == slot.node_id();
@@ -229,14 +230,14 @@ class checker {
             add(severity::unknown,
                 fmt::format("{}: node {}'s block cannot be read ({}), so its device, volumes "
                             "and timeouts cannot be compared; check again",
-                            volume.path, slot.node_id(), block_state_text(slot.error)));
+                            volume.path, slot.node_id(), volume::block_state_text(slot.error)));
         }
     }
 
     // Checks that the node in `slot` uses the same device and the same timeouts as this node. A
     // different linger is safe, because each node waits for the longest one, so it is only reported
     // as advice.
-    void block_check(const quorum_volume_facts& volume, const quorum_slot_report& slot) {
+    void block_check(const quorum_volume_facts& volume, const volume::quorum_slot_report& slot) {
         if (volume.device.identity.contradicts(slot.block.device)) {
             add(severity::error,
                 fmt::format("{}: node {} writes to a different device ({:016x}) than this one "

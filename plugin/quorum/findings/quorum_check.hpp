@@ -28,10 +28,10 @@ struct quorum_volume_facts {
     std::string path;
     std::string error;  // why the volume cannot be used; if empty, the members below are valid
     format::superblock content;
-    std::vector<quorum_slot_report> slots;
+    std::vector<volume::quorum_slot_report> slots;
     format::slot_map owners;
-    quorumd::device_report device;  // as identified on this host
-    std::vector<path_silence> paths;
+    volume::device_report device;  // as identified on this host
+    std::vector<volume::path_silence> paths;
 };
 
 struct quorum_check_facts {
@@ -39,7 +39,7 @@ struct quorum_check_facts {
     corosync::corosync_conf conf;
     std::vector<quorum_volume_facts> volumes;  // the volumes in `config`
     std::vector<std::string> ring_volumes;     // volumes to which the rings of this node write
-    std::vector<sbd_device_facts> sbd_devices;
+    std::vector<health::sbd_device_facts> sbd_devices;
 };
 
 // Returns the findings, sorted by severity.

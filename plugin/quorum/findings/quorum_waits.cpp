@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-namespace diskhb::cli {
+namespace diskhb::quorumd {
 namespace {
 
 std::string name_in(const control::quorum_daemon_status& status, std::uint32_t node_id) {
@@ -75,4 +75,4 @@ std::vector<finding> quorum_waits(const control::quorum_daemon_status& status) {
     return found;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::quorumd

@@ -8,8 +8,8 @@
 #include "plugin/control/finding.hpp"
 #include "plugin/control/quorum_status.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::quorumd {
 
 std::vector<finding> quorum_waits(const control::quorum_daemon_status& status);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::quorumd

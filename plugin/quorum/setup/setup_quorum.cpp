@@ -11,7 +11,7 @@
 namespace diskhb::cli {
 namespace {
 
-void refuse_other_device(const plan_facts& input) {
+void refuse_other_device(const plan::plan_facts& input) {
     const auto model = input.conf.find("quorum.device.model");
     if (model) {
         throw setup_error(
@@ -42,7 +42,7 @@ void refuse_startup_options(const corosync::corosync_conf& conf) {
 
 // As long as the survivors of a fault need, unless SBD forbids that; never less than the draft's.
 std::chrono::milliseconds best_sync_timeout(const quorumd::quorum_config& draft,
-                                            std::span<const sbd_device_facts> sbd_devices) {
+                                            std::span<const health::sbd_device_facts> sbd_devices) {
     auto best = quorumd::majority_needs_device(draft.how, draft.nodes.size())
                     ? quorumd::sync_timeout_ample(draft.times)
                     : quorumd::sync_timeout_min(draft.times);
@@ -56,7 +56,7 @@ std::chrono::milliseconds best_sync_timeout(const quorumd::quorum_config& draft,
 }
 
 // Between the removal of a device and its return, the planned file has it.
-corosync::corosync_conf conf_with_device(const plan_facts& input) {
+corosync::corosync_conf conf_with_device(const plan::plan_facts& input) {
     return input.conf.has_our_device() || input.planned_text.empty()
                ? input.conf
                : corosync::parse_corosync_conf(input.planned_text,
@@ -64,16 +64,16 @@ corosync::corosync_conf conf_with_device(const plan_facts& input) {
 }
 
 // diskhb-quorumd never takes another volume by itself, since that has none of its promises.
-bool is_only_volume_replaced(const plan_facts& input) {
+bool is_only_volume_replaced(const plan::plan_facts& input) {
     const auto& running = input.cluster.quorum;
     if (!running || running->volumes.size() != 1 || input.config.quorum_volumes.size() > 1) {
         return false;
     }
     const auto& path = running->volumes.front().path;
     const auto uuid = input.volumes.uuid_of(path);
-    const auto opened = running->volume_set ? running->volume_set->uuids : word_list();
+    const auto opened = running->volume_set ? running->volume_set->uuids : plan::word_list();
     return opened.size() == 1 &&
-           (uuid.empty() ? is_among(input.volumes.fresh, path) : uuid != opened.front());
+           (uuid.empty() ? plan::is_among(input.volumes.fresh, path) : uuid != opened.front());
 }
 
 }  // namespace
@@ -82,17 +82,17 @@ std::string mode_in(const host_config& config) {
     return health::layout_in(config).quorum.value_or(health::quorum_layout()).mode;
 }
 
-bool wants_device(const plan_facts& input) {
+bool wants_device(const plan::plan_facts& input) {
     return !input.wish.without_quorum &&
            (input.wish.with_quorum || conf_with_device(input).has_our_device());
 }
 
-bool changes_mode(const plan_facts& input) {
+bool changes_mode(const plan::plan_facts& input) {
     const auto& wanted = input.wish.quorum_mode;
     return input.config.has_quorum && !wanted.empty() && wanted != mode_in(input.config);
 }
 
-bool drops_device(const plan_facts& input) {
+bool drops_device(const plan::plan_facts& input) {
     const auto& conf = input.conf;
     if (input.others.drop_device || !wants_device(input)) {
         return input.others.drop_device || conf.has_our_device();
@@ -122,14 +122,14 @@ bool suits_tie_breaker(const corosync::corosync_conf& conf) {
            std::ranges::all_of(conf.nodes, [](const auto& node) { return node.votes == 1; });
 }
 
-word_list quorum_price(const corosync::corosync_conf& before,
-                       const quorumd::quorum_config& quorum) {
+plan::word_list quorum_price(const corosync::corosync_conf& before,
+                             const quorumd::quorum_config& quorum) {
     const auto seconds = [](std::chrono::duration<double> time) { return time.count(); };
     const auto nodes = quorum.nodes.size();
     const auto all = nodes + quorum.device.votes;
     const bool had_two_node = before.find("quorum.two_node") == "1";
     const bool has_survivor = nodes == 2 || quorum.how == quorumd::mode::last_man_standing;
-    word_list price{fmt::format(
+    plan::word_list price{fmt::format(
         "Quorum needs {} of {} votes, and the disk has {} (before: {} of {}).", all / 2 + 1, all,
         quorum.device.votes, had_two_node ? 1 : nodes / 2 + 1, nodes)};
     if (quorumd::majority_needs_device(quorum.how, nodes)) {
@@ -161,7 +161,8 @@ word_list quorum_price(const corosync::corosync_conf& before,
     return price;
 }
 
-daemon::host_questions host_with(const plan_facts& input, const corosync::corosync_conf& conf) {
+daemon::host_questions host_with(const plan::plan_facts& input,
+                                 const corosync::corosync_conf& conf) {
     auto host = daemon::real_host();
     host.was_sealed = daemon::has_seal_record;
     host.corosync_conf = [conf](const std::string&) { return conf; };
@@ -171,15 +172,15 @@ daemon::host_questions host_with(const plan_facts& input, const corosync::corosy
     return host;
 }
 
-quorum_check_facts planned_quorum(const plan_facts& input, const corosync::corosync_conf& conf,
-                                  const host_config& config) {
+quorum_check_facts planned_quorum(const plan::plan_facts& input,
+                                  const corosync::corosync_conf& conf, const host_config& config) {
     const quorumd::quorum_host host{host_with(input, conf),
                                     quorumd::real_quorum_host().sbd_watchdog};
     return {
         quorumd::config_in(config.root, config.path, host), conf, {}, {}, input.host.sbd_devices};
 }
 
-std::string with_device(const plan_facts& input, const std::string& text,
+std::string with_device(const plan::plan_facts& input, const std::string& text,
                         const host_config& config) {
     using std::chrono::milliseconds;
     refuse_other_device(input);

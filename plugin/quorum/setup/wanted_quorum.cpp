@@ -8,11 +8,11 @@
 #include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/text/text.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::quorumd {
 namespace {
 
 // The other nodes, or a daemon that still runs, know what the file has lost.
-health::quorum_layout new_quorum(const plan_facts& input, const ring_list& rings) {
+health::quorum_layout new_quorum(const plan::plan_facts& input, const ring::ring_list& rings) {
     const auto& wish = input.wish;
     if (const auto* const theirs = input.common_config(); theirs != nullptr && theirs->has_quorum) {
         return health::layout_in(*theirs).quorum.value_or(health::quorum_layout());
@@ -21,7 +21,7 @@ health::quorum_layout new_quorum(const plan_facts& input, const ring_list& rings
         return *voting;
     }
     if (wish.quorum_volume.empty() && !rings.empty() &&
-        !leading_ring(input, rings).received.empty()) {
+        !ring::leading_ring(input, rings).received.empty()) {
         throw setup_error(
             exit_usage,
             "a quorum disk cannot use copies; name a volume at a third site with --quorum-volume");
@@ -37,16 +37,17 @@ health::quorum_layout new_quorum(const plan_facts& input, const ring_list& rings
 
 }  // namespace
 
-void edit_quorum(const plan_facts& input, health::layout& wanted) {
+void edit_quorum(const plan::plan_facts& input, health::layout& wanted) {
     const auto& wish = input.wish;
     auto& quorum = wanted.quorum;
-    if (quorum && !wish.quorum_volume.empty() && !is_among(quorum->volumes, wish.quorum_volume)) {
+    if (quorum && !wish.quorum_volume.empty() &&
+        !plan::is_among(quorum->volumes, wish.quorum_volume)) {
         throw setup_error(
             exit_config,
             fmt::format("{}: the quorum disk is not on {}; remove it first with --quorum=none",
                         input.config.path, wish.quorum_volume));
     }
-    wanted.has_device = wants_device(input);
+    wanted.has_device = cli::wants_device(input);
     if (!wanted.has_device && (wish.without_quorum || wish.is_repair())) {
         quorum.reset();
     } else if (quorum) {
@@ -56,25 +57,26 @@ void edit_quorum(const plan_facts& input, health::layout& wanted) {
     }
 }
 
-std::string with_quorum(const plan_facts& input, const std::string& text,
+std::string with_quorum(const plan::plan_facts& input, const std::string& text,
                         const health::layout& written, const health::layout& target) {
     const auto& path = input.config.path;
     if (!target.quorum) {
-        return written.quorum ? without_quorum_tables(text, path) : text;
+        return written.quorum ? plan::without_quorum_tables(text, path) : text;
     }
     const auto& [mode, volumes] = *target.quorum;
     if (written.quorum) {
-        return mode == written.quorum->mode ? text : with_key(text, path, "quorum", "mode", mode);
+        return mode == written.quorum->mode ? text
+                                            : plan::with_key(text, path, "quorum", "mode", mode);
     }
     if (const auto* const theirs = input.common_config(); theirs != nullptr && theirs->has_quorum) {
-        return text + "\n" + quorum_tables(theirs->text.value_or(""));
+        return text + "\n" + plan::quorum_tables(theirs->text.value_or(""));
     }
-    word_list quoted(volumes.size());
+    plan::word_list quoted(volumes.size());
     std::ranges::transform(volumes, quoted.begin(),
-                           [](const auto& each) { return toml_string(each); });
+                           [](const auto& each) { return cli::toml_string(each); });
     return fmt::format("{}{}\n[quorum]\nmode = {}\nvolumes = [{}]\n", text,
-                       text.ends_with('\n') ? "" : "\n", toml_string(mode),
+                       text.ends_with('\n') ? "" : "\n", cli::toml_string(mode),
                        fmt::join(quoted, ", "));
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::quorumd

@@ -4,13 +4,13 @@
 
 #include "plugin/ring/setup/wanted_rings.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::quorumd {
 
 // Applies the options to `wanted`, which has its rings already.
-void edit_quorum(const plan_facts& input, health::layout& wanted);
+void edit_quorum(const plan::plan_facts& input, health::layout& wanted);
 
 // `text` is the diskhb.toml of `written`.
-std::string with_quorum(const plan_facts& input, const std::string& text,
+std::string with_quorum(const plan::plan_facts& input, const std::string& text,
                         const health::layout& written, const health::layout& target);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::quorumd

@@ -38,7 +38,7 @@ struct disk_result {
 class disk_thread {
   public:
     using listener = std::function<void(const disk_result&)>;
-    using identifier = std::function<device_report()>;
+    using identifier = std::function<volume::device_report()>;
 
     // Starts opening the volume. The thread shares ownership of `claims` and `clock`,
     // and may outlive this object.

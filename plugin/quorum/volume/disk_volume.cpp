@@ -18,7 +18,7 @@ constexpr auto timeout = std::chrono::hours(24);
 }  // namespace
 
 disk_volume::disk_volume(const disk_options& options, std::unique_ptr<device::device_source> source,
-                         std::function<device_report()> identify,
+                         std::function<volume::device_report()> identify,
                          std::shared_ptr<volume_claims> claims, std::shared_ptr<const clock> clock)
     : source_(std::move(source)),
       identify_(std::move(identify)),
@@ -61,7 +61,7 @@ void disk_volume::close() noexcept {
 
 volume_step disk_volume::open_device() {
     close();
-    const device_report device = identify_();
+    const volume::device_report device = identify_();
     if (!device.refusal.empty()) {
         return guard_.refuse(exit_volume, device.refusal, clock_->now_ns());
     }

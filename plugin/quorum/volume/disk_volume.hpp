@@ -19,8 +19,8 @@ namespace diskhb::quorumd {
 class disk_volume {
   public:
     disk_volume(const disk_options& options, std::unique_ptr<device::device_source> source,
-                std::function<device_report()> identify, std::shared_ptr<volume_claims> claims,
-                std::shared_ptr<const clock> clock);
+                std::function<volume::device_report()> identify,
+                std::shared_ptr<volume_claims> claims, std::shared_ptr<const clock> clock);
 
     bool is_open() const noexcept { return guard_.is_open(); }
     // open(), read() and write() return whether they succeeded. On failure the volume is closed,
@@ -50,7 +50,7 @@ class disk_volume {
     void close() noexcept;
 
     std::unique_ptr<device::device_source> source_;
-    std::function<device_report()> identify_;
+    std::function<volume::device_report()> identify_;
     std::shared_ptr<const clock> clock_;
     volume_guard guard_;
     volume_key key_;

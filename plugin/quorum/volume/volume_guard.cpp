@@ -52,7 +52,8 @@ volume_step volume_guard::begin(volume_request what, std::uint64_t now_ns) {
     return volume_step::read_table;
 }
 
-volume_step volume_guard::opened(const format::superblock& found, const local_identity& identity) {
+volume_step volume_guard::opened(const format::superblock& found,
+                                 const volume::local_identity& identity) {
     superblock_ = found;
     identity_ = identity;
     look_issued_ns_ = 0;

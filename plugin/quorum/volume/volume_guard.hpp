@@ -71,7 +71,7 @@ class volume_guard {
     // REQUIRES: the previous request is complete. If the volume is not open, it is opened first, at
     // most once per reopen_interval.
     volume_step begin(volume_request what, std::uint64_t now_ns);
-    volume_step opened(const format::superblock& found, const local_identity& identity);
+    volume_step opened(const format::superblock& found, const volume::local_identity& identity);
     // `table` has one entry per slot.
     volume_step read_table(std::span<const sighting> table, const format::slot_map& slots,
                            std::uint64_t now_ns);
@@ -103,7 +103,7 @@ class volume_guard {
     std::optional<disk_failure> failure_;
     std::uint64_t next_open_ns_ = 0;
     format::superblock superblock_;
-    local_identity identity_;
+    volume::local_identity identity_;
     format::slot_map slots_;  // as of the last read of the table
     std::uint64_t table_read_ns_ = 0;
     format::slot_index slot_ = format::no_slot;

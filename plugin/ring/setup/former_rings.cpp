@@ -3,11 +3,11 @@
 
 #include "plugin/corosync/conf/link_roles.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::ring {
 namespace {
 
-bool is_ring_somewhere(const plan_facts& input, unsigned link) {
-    const auto has_link = [&](const host_config& config) {
+bool is_ring_somewhere(const plan::plan_facts& input, unsigned link) {
+    const auto has_link = [&](const cli::host_config& config) {
         return std::ranges::count(config.links(), link) != 0;
     };
     return has_link(input.config) || std::ranges::any_of(input.others.configs, has_link) ||
@@ -15,13 +15,13 @@ bool is_ring_somewhere(const plan_facts& input, unsigned link) {
 }
 
 // After an interrupted run, only the running Corosync has the link.
-std::string own_address_on(const plan_facts& input, unsigned link) {
+std::string own_address_on(const plan::plan_facts& input, unsigned link) {
     const auto written = input.node ? input.node->ring_address.at(link) : "";
     const auto loaded = input.host.link_addresses.find(link);
     return written.empty() && loaded != input.host.link_addresses.end() ? loaded->second : written;
 }
 
-bool has_setup_given(const plan_facts& input, unsigned link, const std::string& address) {
+bool has_setup_given(const plan::plan_facts& input, unsigned link, const std::string& address) {
     const auto has_address = [&](const std::string& text) {
         return std::ranges::any_of(
             corosync::parse_corosync_conf(text, input.conf.path).nodes,
@@ -32,10 +32,10 @@ bool has_setup_given(const plan_facts& input, unsigned link, const std::string& 
 }
 
 // diskhbd puts an address that the host lacks on an interface of its own.
-bool is_on_a_network(const plan_facts& input, const std::string& address) {
+bool is_on_a_network(const plan::plan_facts& input, const std::string& address) {
     const auto is_ours = [&](const std::string& interface) {
         return interface.starts_with("dhb") ||
-               std::ranges::any_of(input.config.rings, [&](const configured_ring& ring) {
+               std::ranges::any_of(input.config.rings, [&](const cli::configured_ring& ring) {
                    return interface == ring.interface + "r";
                });
     };
@@ -46,7 +46,7 @@ bool is_on_a_network(const plan_facts& input, const std::string& address) {
 
 }  // namespace
 
-std::vector<unsigned> former_rings_here(const plan_facts& input) {
+std::vector<unsigned> former_rings_here(const plan::plan_facts& input) {
     std::vector<unsigned> former;
     for (unsigned link = 0; link < corosync::link_count_max; ++link) {
         const auto address = own_address_on(input, link);
@@ -61,7 +61,7 @@ std::vector<unsigned> former_rings_here(const plan_facts& input) {
     return corosync::network_links(input.conf, rings).empty() ? std::vector<unsigned>() : former;
 }
 
-std::vector<unsigned> former_rings(const plan_facts& input) {
+std::vector<unsigned> former_rings(const plan::plan_facts& input) {
     // Without diskhb.toml, the link may be a ring that another node has just added. With a shell,
     // it may be a further one.
     if (!input.config.text || (!input.wish.shell.empty() && !input.wish.remove)) {
@@ -72,7 +72,7 @@ std::vector<unsigned> former_rings(const plan_facts& input) {
     return former;
 }
 
-void overlook_former_rings(plan_facts& input, local_answers answers) {
+void overlook_former_rings(plan::plan_facts& input, health::local_answers answers) {
     const auto former = former_rings(input);
     if (former.empty() || !answers.links) {
         return;
@@ -87,12 +87,12 @@ void overlook_former_rings(plan_facts& input, local_answers answers) {
         }
     }
     input.cluster.unseen.clear();
-    add_own_sight(input.cluster, answers.daemon, *answers.links, input.config.links());
+    health::add_own_sight(input.cluster, answers.daemon, *answers.links, input.config.links());
 }
 
 // A note names only one use of the ring, which may be a former ring. But such a link goes only in a
 // team, where each node judges its own uses.
-cluster_picture picture_for_guards(const plan_facts& input) {
+health::cluster_picture picture_for_guards(const plan::plan_facts& input) {
     auto picture = input.cluster;
     if (!former_rings(input).empty()) {
         std::erase_if(picture.notes,
@@ -101,4 +101,4 @@ cluster_picture picture_for_guards(const plan_facts& input) {
     return picture;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::ring

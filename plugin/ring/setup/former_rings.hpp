@@ -5,18 +5,18 @@
 
 #include "plugin/plan/plan_facts.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::ring {
 
 // By what this node knows alone.
-std::vector<unsigned> former_rings_here(const plan_facts& input);
+std::vector<unsigned> former_rings_here(const plan::plan_facts& input);
 
 // Those that a plan takes out of corosync.conf: no node of the team may doubt them.
-std::vector<unsigned> former_rings(const plan_facts& input);
+std::vector<unsigned> former_rings(const plan::plan_facts& input);
 
 // Sets this node's part of the picture as if these links were gone already.
-void overlook_former_rings(plan_facts& input, local_answers answers);
+void overlook_former_rings(plan::plan_facts& input, health::local_answers answers);
 
 // The picture by which the guards judge.
-cluster_picture picture_for_guards(const plan_facts& input);
+health::cluster_picture picture_for_guards(const plan::plan_facts& input);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::ring

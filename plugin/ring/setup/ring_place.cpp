@@ -9,7 +9,7 @@
 #include "base/printable.hpp"
 #include "plugin/corosync/conf/link_roles.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::ring {
 namespace {
 
 using corosync::corosync_conf;
@@ -22,7 +22,7 @@ std::string stem_of(const net::ip_address& address) {
 // Whether the cluster or this host uses addresses in this /24 network. A host may have a route to a
 // wider network, such as 10.0.0.0/8, without using all of it; with `or_wider`, such a route also
 // counts as use.
-bool is_taken(const plan_facts& input, const std::string& stem, bool or_wider) {
+bool is_taken(const plan::plan_facts& input, const std::string& stem, bool or_wider) {
     const auto is_of = [&](const net::ip_address& address) {
         return address.family == net::ip_family::v4 && stem_of(address) == stem;
     };
@@ -45,7 +45,7 @@ bool is_taken(const plan_facts& input, const std::string& stem, bool or_wider) {
     });
 }
 
-std::string choose_network(const plan_facts& input) {
+std::string choose_network(const plan::plan_facts& input) {
     if (!input.wish.network.empty()) {
         const auto slash = input.wish.network.find('/');
         const auto address = net::parse_ip_address(input.wish.network.substr(0, slash));
@@ -113,8 +113,8 @@ std::map<std::uint32_t, std::uint32_t> host_numbers(const corosync::corosync_con
 }
 
 // The interface of this host that has the node's address on this link; nullopt if there is none.
-std::optional<std::string> interface_of(const plan_facts& input, const corosync::conf_node& node,
-                                        unsigned link) {
+std::optional<std::string> interface_of(const plan::plan_facts& input,
+                                        const corosync::conf_node& node, unsigned link) {
     const auto address = net::resolve(node.ring_address[link], input.conf.totem.ip_version);
     const auto found =
         std::ranges::find(input.host.addresses, address, &net::interface_address::address);
@@ -123,7 +123,7 @@ std::optional<std::string> interface_of(const plan_facts& input, const corosync:
 
 // A link whose address this host does not have is the ring that another node has added, or a
 // network whose interface is down. Only an address that the set-up would choose tells which.
-std::optional<unsigned> link_from_other_node(const plan_facts& input,
+std::optional<unsigned> link_from_other_node(const plan::plan_facts& input,
                                              const corosync::conf_node& node) {
     const auto& given = input.wish.network;
     const auto stem = given.substr(0, given.rfind('.') + 1);
@@ -155,7 +155,7 @@ bool is_used(const corosync_conf& conf, unsigned link) {
                                [&](const auto& node) { return !node.ring_address[link].empty(); });
 }
 
-unsigned link_of_first_ring(const plan_facts& input) {
+unsigned link_of_first_ring(const plan::plan_facts& input) {
     auto link = input.wish.link;
     if (!link && input.node) {
         link = link_from_other_node(input, *input.node);
@@ -167,7 +167,7 @@ unsigned link_of_first_ring(const plan_facts& input) {
     return *link;
 }
 
-std::map<std::uint32_t, std::string> ring_addresses(const plan_facts& input, unsigned link) {
+std::map<std::uint32_t, std::string> ring_addresses(const plan::plan_facts& input, unsigned link) {
     auto rings = input.config.links();
     rings.push_back(link);
     for (const unsigned above : corosync::network_links(input.conf, rings)) {
@@ -199,7 +199,7 @@ std::map<std::uint32_t, std::string> ring_addresses(const plan_facts& input, uns
     return addresses;
 }
 
-void refuse_network(const plan_facts& input, unsigned link, const std::string& interface) {
+void refuse_network(const plan::plan_facts& input, unsigned link, const std::string& interface) {
     if (!input.node || input.node->ring_address[link].empty()) {
         return;
     }
@@ -224,4 +224,4 @@ void refuse_network(const plan_facts& input, unsigned link, const std::string& i
                                   conf.path, link));
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::ring

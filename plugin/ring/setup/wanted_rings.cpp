@@ -8,18 +8,18 @@
 #include "plugin/plan/config_edit.hpp"
 #include "plugin/ring/setup/ring_place.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::ring {
 namespace {
 
 using health::ring_layout;
 
 auto ring_on(auto& rings, const std::string& volume) {
     return std::ranges::find_if(
-        rings, [&](const ring_layout& ring) { return is_among({ring.volume}, volume); });
+        rings, [&](const ring_layout& ring) { return plan::is_among({ring.volume}, volume); });
 }
 
 // The daemon may still work on a volume whose name has gone.
-bool is_lost(const plan_facts& input, const ring_layout& ring, const std::string& volume) {
+bool is_lost(const plan::plan_facts& input, const ring_layout& ring, const std::string& volume) {
     const auto served = input.running.rings.find(ring.link);
     const bool is_served = served != input.running.rings.end() &&
                            served->second.condition == health::ring_condition::working &&
@@ -28,7 +28,7 @@ bool is_lost(const plan_facts& input, const ring_layout& ring, const std::string
 }
 
 // After an interrupted change, the nodes agree on all rings that any of them has.
-void add_rings_of_others(const plan_facts& input, ring_list& rings) {
+void add_rings_of_others(const plan::plan_facts& input, ring_list& rings) {
     const auto take = [&](const ring_layout& theirs) {
         if (!theirs.is_shared || ring_on(rings, theirs.volume) != rings.end()) {
             return;
@@ -52,14 +52,15 @@ void add_rings_of_others(const plan_facts& input, ring_list& rings) {
     }
 }
 
-void drop_ring(const plan_facts& input, ring_list& rings) {
+void drop_ring(const plan::plan_facts& input, ring_list& rings) {
     const auto& config = input.config;
     const auto& volume = input.wish.volumes.front();
     const auto ring = ring_on(rings, volume);
     if (ring == rings.end()) {
         // A volume of this cluster, or a dead one, may have been dropped before.
         if (config.text && !input.volumes.uuids.contains(volume) &&
-            !input.volumes.problems.contains(volume) && !has_former_ring(*config.text, volume)) {
+            !input.volumes.problems.contains(volume) &&
+            !plan::has_former_ring(*config.text, volume)) {
             throw setup_error(
                 exit_config,
                 fmt::format("{}: no ring writes to {}; the volumes are {}", config.path, volume,
@@ -75,7 +76,7 @@ void drop_ring(const plan_facts& input, ring_list& rings) {
 }
 
 // Its link is above the networks, because of equal links knet prefers the lowest.
-ring_layout further_ring(const plan_facts& input, const ring_list& taken,
+ring_layout further_ring(const plan::plan_facts& input, const ring_list& taken,
                          const std::string& volume) {
     ring_layout ring{"dhb0", 0, volume};
     for (int number = 1; std::ranges::count(taken, ring.interface, &ring_layout::interface) != 0;
@@ -97,7 +98,7 @@ ring_layout further_ring(const plan_facts& input, const ring_list& taken,
     return ring;
 }
 
-ring_list first_rings(const plan_facts& input) {
+ring_list first_rings(const plan::plan_facts& input) {
     const auto& wish = input.wish;
     ring_list rings{{wish.interface, link_of_first_ring(input), wish.volumes.front()}};
     if (wish.has_sites()) {
@@ -113,10 +114,10 @@ ring_list first_rings(const plan_facts& input) {
     return rings;
 }
 
-void name_site_volumes(const plan_facts& input, ring_layout& ring) {
+void name_site_volumes(const plan::plan_facts& input, ring_layout& ring) {
     const auto& wish = input.wish;
     const auto name = [&](std::string& present, const std::string& given) {
-        const bool is_same = is_among({present}, given);
+        const bool is_same = plan::is_among({present}, given);
         if (!is_same && !is_lost(input, ring, present)) {
             return false;
         }
@@ -133,7 +134,7 @@ void name_site_volumes(const plan_facts& input, ring_layout& ring) {
     }
 }
 
-ring_layout& ring_meant(const plan_facts& input, ring_list& rings) {
+ring_layout& ring_meant(const plan::plan_facts& input, ring_list& rings) {
     const auto& wish = input.wish;
     const auto has_lost = [&](const auto& ring) { return is_lost(input, ring, ring.volume); };
     auto ring = wish.names_interface() ? rings.end() : ring_on(rings, wish.volumes.front());
@@ -153,7 +154,7 @@ ring_layout& ring_meant(const plan_facts& input, ring_list& rings) {
     return *ring;
 }
 
-void name_one(const plan_facts& input, ring_list& rings) {
+void name_one(const plan::plan_facts& input, ring_list& rings) {
     const auto& [wish, config] = std::tie(input.wish, input.config);
     const auto& volume = wish.volumes.front();
     auto& ring = ring_meant(input, rings);
@@ -167,8 +168,8 @@ void name_one(const plan_facts& input, ring_list& rings) {
         name_site_volumes(input, ring);
         return;
     }
-    if (is_among({ring.volume, ring.copy_target}, volume) ||
-        is_among(config.quorum_volumes, volume)) {
+    if (plan::is_among({ring.volume, ring.copy_target}, volume) ||
+        plan::is_among(config.quorum_volumes, volume)) {
         return;
     }
     if (!ring.is_shared || !is_lost(input, ring, ring.volume) ||
@@ -181,10 +182,10 @@ void name_one(const plan_facts& input, ring_list& rings) {
     ring.volume = volume;
 }
 
-void name_several(const plan_facts& input, ring_list& rings) {
+void name_several(const plan::plan_facts& input, ring_list& rings) {
     const auto& volumes = input.wish.volumes;
     const auto is_unnamed = [&](const ring_layout& ring) {
-        return ring.is_shared && !is_among(volumes, ring.volume);
+        return ring.is_shared && !plan::is_among(volumes, ring.volume);
     };
     for (const auto& volume : volumes) {
         if (ring_on(rings, volume) != rings.end()) {
@@ -203,7 +204,7 @@ void name_several(const plan_facts& input, ring_list& rings) {
 }
 
 // Until the nodes have met, one that is not listed counts as being at the other site.
-void place_nodes(const plan_facts& input, health::site_lists& sites) {
+void place_nodes(const plan::plan_facts& input, health::site_lists& sites) {
     const auto own = input.node.value_or(input.conf.nodes.front()).node_id;
     auto here = !input.others.site.empty()  ? input.others.site
                 : sites.there.contains(own) ? sites.there
@@ -223,7 +224,7 @@ void place_nodes(const plan_facts& input, health::site_lists& sites) {
 
 }  // namespace
 
-ring_list wanted_rings(const plan_facts& input) {
+ring_list wanted_rings(const plan::plan_facts& input) {
     const auto& wish = input.wish;
     auto rings = health::layout_in(input.config).rings;
     if (wish.drops_ring()) {
@@ -252,7 +253,7 @@ ring_list wanted_rings(const plan_facts& input) {
     return rings;
 }
 
-const ring_layout& leading_ring(const plan_facts& input, const ring_list& rings) {
+const ring_layout& leading_ring(const plan::plan_facts& input, const ring_list& rings) {
     auto ring = ring_on(rings, input.leading_volume());
     if (ring == rings.end()) {
         ring = std::ranges::find(rings, input.wish.interface, &ring_layout::interface);
@@ -261,7 +262,7 @@ const ring_layout& leading_ring(const plan_facts& input, const ring_list& rings)
 }
 
 // The link may have come from another node already.
-bool is_first_setup(const plan_facts& input) {
+bool is_first_setup(const plan::plan_facts& input) {
     const auto& volumes = input.wish.volumes;
     if (input.wish.remove || volumes.empty() || input.is_config_borrowed ||
         input.config.rings.size() > 1 || (volumes.size() > 1 && input.config.text)) {
@@ -272,4 +273,4 @@ bool is_first_setup(const plan_facts& input) {
             !input.host.active_units.contains("diskhbd"));
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::ring

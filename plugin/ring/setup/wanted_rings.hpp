@@ -5,16 +5,16 @@
 
 #include "plugin/plan/plan_facts.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::ring {
 
 using ring_list = std::vector<health::ring_layout>;
 
 // A new volume replaces one that is lost, or among several one that is not named.
-ring_list wanted_rings(const plan_facts& input);
+ring_list wanted_rings(const plan::plan_facts& input);
 
 // The ring of plan_facts::leading_volume(). REQUIRES: !rings.empty().
-const health::ring_layout& leading_ring(const plan_facts& input, const ring_list& rings);
+const health::ring_layout& leading_ring(const plan::plan_facts& input, const ring_list& rings);
 
-bool is_first_setup(const plan_facts& input);
+bool is_first_setup(const plan::plan_facts& input);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::ring

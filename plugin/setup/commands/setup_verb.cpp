@@ -29,7 +29,7 @@
 namespace diskhb::cli {
 namespace {
 
-struct setup_command : setup_wish {
+struct setup_command : plan::setup_wish {
     bool pcs = false;
     bool crm = false;
     bool check = false;
@@ -41,7 +41,7 @@ struct setup_command : setup_wish {
     bool json = false;
 };
 
-word_list joined(word_list words, const word_list& more) {
+plan::word_list joined(plan::word_list words, const plan::word_list& more) {
     words.insert(words.end(), more.begin(), more.end());
     return words;
 }
@@ -98,7 +98,7 @@ void refuse_bad_options(const setup_command& command) {
     if (command.check && command.asks_to_close) {
         throw setup_error(exit_usage, "--check changes nothing; leave it out to use --no-standby");
     }
-    for (const auto& word : arguments_of(command)) {
+    for (const auto& word : plan::arguments_of(command)) {
         if (printable(word) != word) {
             throw setup_error(exit_usage, fmt::format("'{}' has a control character, an invisible "
                                                       "one, or is not UTF-8; type it again",
@@ -118,16 +118,16 @@ void refuse_bad_options(const setup_command& command) {
 int run_node_check(const setup_command& command) {
     auto config = read_host_config_if_any(command.config);
     config.corosync_conf = command.conf.empty() ? config.corosync_conf : command.conf;
-    const auto check = check_cluster(config, command.socket, false);
+    const auto check = status::check_cluster(config, command.socket, false);
     if (command.json) {
-        print_output<control::check_output>(output_of(check));
+        print_output<control::check_output>(status::output_of(check));
     } else {
         fmt::print("{}", folded(to_text(check, true), terminal_width()));
     }
     return check.is_fine() ? exit_ok : exit_failed;
 }
 
-void print_lines(const word_list& lines, const char* prefix, std::size_t from = 0) {
+void print_lines(const plan::word_list& lines, const char* prefix, std::size_t from = 0) {
     constexpr std::size_t columns = 80;
     for (const auto& line : std::span(lines).subspan(std::min(from, lines.size()))) {
         std::istringstream parts(folded(printable(line), columns - std::strlen(prefix)));
@@ -151,7 +151,7 @@ void print_diff(const std::string& path, const std::optional<std::string>& conte
     }
 }
 
-control::setup_output output_of(const plan_facts& input, const setup_plan& plan) {
+control::setup_output output_of(const plan::plan_facts& input, const plan::setup_plan& plan) {
     control::setup_output output;
     output.state = "planned";
     output.changed = plan.changes_anything();
@@ -162,10 +162,10 @@ control::setup_output output_of(const plan_facts& input, const setup_plan& plan)
         output.firewall_command = plan.firewall_command;
     }
     if (!plan.stop.empty()) {
-        output.steps.emplace_back(stop_text);
+        output.steps.emplace_back(setup::stop_text);
     }
     if (!plan.format.empty()) {
-        output.steps.push_back(format_text(input, plan) +
+        output.steps.push_back(setup::format_text(input, plan) +
                                (input.volumes.former.empty()
                                     ? ", which must be empty, and measure it"
                                     : " anew, unless another host writes there"));
@@ -201,7 +201,7 @@ void print_notes(const control::setup_output& output, const char* prefix) {
     }
 }
 
-control::setup_output answer_of(const remote_node& node) {
+control::setup_output answer_of(const host::remote_node& node) {
     control::setup_output output;
     control::read_json(control::parse_json(node.result.output), output);
     if (output.state.empty()) {
@@ -214,13 +214,13 @@ control::setup_output answer_of(const remote_node& node) {
 }
 
 // In the order of corosync.conf. A node that ssh has not reached counts only if all must change.
-word_list changed_nodes(const plan_facts& input, const setup_plan& plan,
-                        const control::setup_output& output,
-                        const std::vector<remote_node>& others) {
+plan::word_list changed_nodes(const plan::plan_facts& input, const plan::setup_plan& plan,
+                              const control::setup_output& output,
+                              const std::vector<host::remote_node>& others) {
     const bool changes_all = output.needs_all || (output.corosync_conf && !input.wish.remove);
-    word_list names;
+    plan::word_list names;
     for (const auto& node : input.conf.nodes) {
-        const auto other = std::ranges::find(others, node.node_id, &remote_node::node_id);
+        const auto other = std::ranges::find(others, node.node_id, &host::remote_node::node_id);
         const bool changes = input.node && node.node_id == input.node->node_id
                                  ? plan.changes_anything()
                                  : other != others.end() && answer_of(*other).changed;
@@ -232,11 +232,12 @@ word_list changed_nodes(const plan_facts& input, const setup_plan& plan,
 }
 
 // All is a comment but the last line, so that a shell can read the plan.
-void print_plan(const setup_command& command, const plan_facts& input,
-                const control::setup_output& output, const word_list& nodes,
-                const word_list& ssh_notes) {
-    print_lines(output.error.empty() ? word_list()
-                                     : word_list{"Do not run these steps now: " + output.error},
+void print_plan(const setup_command& command, const plan::plan_facts& input,
+                const control::setup_output& output, const plan::word_list& nodes,
+                const plan::word_list& ssh_notes) {
+    print_lines(output.error.empty()
+                    ? plan::word_list()
+                    : plan::word_list{"Do not run these steps now: " + output.error},
                 "# ");
     if (!nodes.empty()) {
         print_lines({fmt::format("This plan changes {}. Without --apply, nothing is changed.",
@@ -244,14 +245,16 @@ void print_plan(const setup_command& command, const plan_facts& input,
                     "# ");
     }
     const auto absent =
-        input.cluster.votes && !command.remove ? missing_members(input.cluster) : "";
-    print_lines(output.changed   ? output.price
-                : absent.empty() ? word_list{"There is nothing to change."}
-                                 : word_list{"The members need no change, but " + absent + "."},
+        input.cluster.votes && !command.remove ? health::missing_members(input.cluster) : "";
+    print_lines(output.changed ? output.price
+                : absent.empty()
+                    ? plan::word_list{"There is nothing to change."}
+                    : plan::word_list{"The members need no change, but " + absent + "."},
                 "# ");
     print_notes(output, "# ! ");
-    print_lines(command.is_repair() && !output.changed ? how_to_add_node(input) : word_list(),
-                "# ");
+    print_lines(
+        command.is_repair() && !output.changed ? setup::how_to_add_node(input) : plan::word_list(),
+        "# ");
     for (std::size_t index = 0; index < output.steps.size(); ++index) {
         print_lines({fmt::format("{}. {}", index + 1, output.steps[index])}, "# ");
     }
@@ -264,7 +267,7 @@ void print_plan(const setup_command& command, const plan_facts& input,
                     "# ");
     }
     if (output.changed) {
-        fmt::print("diskhb {}{} --apply\n", daemon::command_line(arguments_of(command)),
+        fmt::print("diskhb {}{} --apply\n", daemon::command_line(plan::arguments_of(command)),
                    command.all     ? " --all"
                    : command.local ? " --local"
                                    : "");
@@ -272,10 +275,12 @@ void print_plan(const setup_command& command, const plan_facts& input,
 }
 
 // Has each node that ssh reaches make its plan, and adds it to `own`. Returns these nodes.
-std::vector<remote_node> plan_on_others(const setup_command& command, const plan_facts& input,
-                                        const setup_plan& plan, control::setup_output& own,
-                                        word_list& ssh_notes) {
-    auto nodes = other_nodes(input.conf);
+std::vector<host::remote_node> plan_on_others(const setup_command& command,
+                                              const plan::plan_facts& input,
+                                              const plan::setup_plan& plan,
+                                              control::setup_output& own,
+                                              plan::word_list& ssh_notes) {
+    auto nodes = host::other_nodes(input.conf);
     if (command.remove ? command.all : !command.local && command.shell.empty()) {
         // A node that is no member is probably off, and its repair should not wait for that.
         for (auto& node : nodes) {
@@ -286,8 +291,8 @@ std::vector<remote_node> plan_on_others(const setup_command& command, const plan
         }
         auto unmeasured = command;
         unmeasured.seconds = 0;
-        run_on(nodes, joined(arguments_of(unmeasured), {"--local", "--json"}),
-               std::chrono::seconds(60));
+        host::run_on(nodes, joined(plan::arguments_of(unmeasured), {"--local", "--json"}),
+                     std::chrono::seconds(60));
         for (const auto& node : nodes) {
             if (!node.is_reached()) {
                 ssh_notes.push_back(fmt::format("ssh to {}: {}", node.name, node.result.problem));
@@ -301,9 +306,9 @@ std::vector<remote_node> plan_on_others(const setup_command& command, const plan
         }
         const auto theirs = answer_of(node);
         if (theirs.present_conf) {
-            refuse_other_conf(input, plan,
-                              corosync::parse_corosync_conf(*theirs.present_conf, input.conf.path),
-                              "that on " + node.name);
+            setup::refuse_other_conf(
+                input, plan, corosync::parse_corosync_conf(*theirs.present_conf, input.conf.path),
+                "that on " + node.name);
         }
         for (const auto& step : theirs.steps) {
             if (std::ranges::count(own.steps, step) == 0) {
@@ -326,23 +331,24 @@ void print_removed(const setup_command& command, const control::setup_output& ou
                !output.changed ? "there is nothing to remove on this node"
                : is_alone ? "diskhb is removed here; run the same on each node that has diskhb.toml"
                           : "diskhb is removed from all nodes; the volume is unchanged");
-    print_lines(output.changed ? word_list{"The volume keeps its last packets. When no node "
-                                           "uses it, blkdiscard -z wipes it."}
-                               : word_list(),
+    print_lines(output.changed ? plan::word_list{"The volume keeps its last packets. When no node "
+                                                 "uses it, blkdiscard -z wipes it."}
+                               : plan::word_list(),
                 "");
 }
 
-void print_protection(const setup_command& command, const plan_facts& input,
+void print_protection(const setup_command& command, const plan::plan_facts& input,
                       const control::setup_output& output) {
     const auto config = read_host_config(command.config);
-    cluster_state state;
+    status::cluster_state state;
     // The watches and agents have only just started.
     wait_while(std::chrono::seconds(output.changed && input.running.links ? 15 : 0), false, [&] {
-        state = survey_protection(config, command.socket);
+        state = status::survey_protection(config, command.socket);
         return state.level == protection::full ? "" : state.reason;
     });
-    const auto table = output.changed ? forecast_table(ring_status_if_any(command.socket)) : "";
-    fmt::print("{}{}", folded(headline(state) + table, terminal_width()),
+    const auto table =
+        output.changed ? text::forecast_table(ring_status_if_any(command.socket)) : "";
+    fmt::print("{}{}", folded(status::headline(state) + table, terminal_width()),
                !output.changed ? "Nothing was changed.\n"
                : state.level == protection::full && !config.rings.empty()
                    ? "Next, prove it: diskhb drill\n"
@@ -350,11 +356,12 @@ void print_protection(const setup_command& command, const plan_facts& input,
 }
 
 // Empty unless the job waits for a node that is no member.
-std::string why_unfinished(const plan_facts& input, const control::setup_output& output) {
-    return output.state == "waiting" && input.cluster.votes ? missing_members(input.cluster) : "";
+std::string why_unfinished(const plan::plan_facts& input, const control::setup_output& output) {
+    return output.state == "waiting" && input.cluster.votes ? health::missing_members(input.cluster)
+                                                            : "";
 }
 
-void print_end(const setup_command& command, const plan_facts& input, unsigned link,
+void print_end(const setup_command& command, const plan::plan_facts& input, unsigned link,
                const control::setup_output& output) {
     print_notes(output, "! ");
     const auto name = input.node.value_or(corosync::conf_node()).name;
@@ -369,7 +376,7 @@ void print_end(const setup_command& command, const plan_facts& input, unsigned l
                                  nodes - output.waiting_for.size(), nodes,
                                  fmt::join(output.waiting_for, ", "))},
                     "");
-        fmt::print("diskhb {}{} --apply\n", daemon::command_line(arguments_of(next)),
+        fmt::print("diskhb {}{} --apply\n", daemon::command_line(plan::arguments_of(next)),
                    command.local ? " --local" : "");
     } else if (command.remove && !(command.drops_ring() && output.changed)) {
         print_removed(command, output);
@@ -378,15 +385,16 @@ void print_end(const setup_command& command, const plan_facts& input, unsigned l
     }
 }
 
-control::setup_output apply(const setup_command& command, const plan_facts& input,
-                            std::vector<remote_node> others, bool together) {
-    const auto arguments = arguments_of(command);
+control::setup_output apply(const setup_command& command, const plan::plan_facts& input,
+                            std::vector<host::remote_node> others, bool together) {
+    const auto arguments = plan::arguments_of(command);
     // Each of them returns when it waits for this node.
-    run_on(others,
-           joined(arguments, together ? word_list{"--local", "--json", "--apply", "--together"}
-                                      : word_list{"--local", "--json", "--apply"}),
-           std::chrono::seconds(600));
-    word_list changed;
+    host::run_on(
+        others,
+        joined(arguments, together ? plan::word_list{"--local", "--json", "--apply", "--together"}
+                                   : plan::word_list{"--local", "--json", "--apply"}),
+        std::chrono::seconds(600));
+    plan::word_list changed;
     for (const auto& node : others) {
         const auto theirs = answer_of(node);
         if (theirs.state == "failed") {
@@ -407,15 +415,15 @@ control::setup_output apply(const setup_command& command, const plan_facts& inpu
             shown = now;
         }
     };
-    print_lines(command.json ? word_list() : changed, "- ");
-    auto output = follow_job(
+    print_lines(command.json ? plan::word_list() : changed, "- ");
+    auto output = setup::follow_job(
         daemon::command_line(arguments) + (together ? " --together" : ""),
-        [&](const job_report& report) { run_job(input, together, report); }, show);
+        [&](const setup::job_report& report) { setup::run_job(input, together, report); }, show);
     output.steps = joined(changed, output.steps);
     return output;
 }
 
-int report(const setup_command& command, const plan_facts& input, unsigned link,
+int report(const setup_command& command, const plan::plan_facts& input, unsigned link,
            const control::setup_output& output) {
     if (command.json) {
         print_output(output);
@@ -457,19 +465,19 @@ int run_setup(setup_command command) {
     }
     // The same command on another node may finish the job between this one's plan and its wait.
     constexpr int attempts_max = 3;
-    word_list done;
+    plan::word_list done;
     for (int attempt = 1;; ++attempt) {
-        auto input = survey_for_plan(command);
-        static_cast<setup_wish&>(command) = input.wish;
+        auto input = setup::survey_for_plan(command);
+        static_cast<plan::setup_wish&>(command) = input.wish;
         if (!command.apply && !command.remove) {
-            measure_for_plan(input);
+            setup::measure_for_plan(input);
         }
-        const auto plan = plan_for(input);
+        const auto plan = setup::plan_for(input);
         auto output = output_of(input, plan);
-        word_list ssh_notes;
+        plan::word_list ssh_notes;
         const auto others = plan_on_others(command, input, plan, output, ssh_notes);
         if (!command.apply) {
-            output.waiting_for = output.changed ? output.waiting_for : word_list();
+            output.waiting_for = output.changed ? output.waiting_for : plan::word_list();
             command.json ? print_output(output)
                          : print_plan(command, input, output,
                                       changed_nodes(input, plan, output, others), ssh_notes);
@@ -485,14 +493,14 @@ int run_setup(setup_command command) {
         output.changed |= !done.empty();
         if (output.state != "waiting" || !reaches_all || attempt == attempts_max) {
             output.notes =
-                joined(output.notes, output.state == "waiting" ? ssh_notes : word_list());
+                joined(output.notes, output.state == "waiting" ? ssh_notes : plan::word_list());
             return report(command, input, plan.link, output);
         }
     }
 }
 
 // A flag also takes such values as true and false.
-void read_quorum_flag(const std::string& value, setup_wish& wish) {
+void read_quorum_flag(const std::string& value, plan::setup_wish& wish) {
     const bool is_mode = value == "tie-breaker" || value == "last-man-standing";
     wish.quorum_mode = is_mode ? value : "";
     wish.without_quorum = value == "none";
@@ -503,7 +511,7 @@ void read_quorum_flag(const std::string& value, setup_wish& wish) {
     }
 }
 
-void add_traffic_options(CLI::App& command, setup_wish& wish) {
+void add_traffic_options(CLI::App& command, plan::setup_wish& wish) {
     command.add_flag("--no-peers", wish.without_peers,
                      "let the ring carry only Corosync's traffic");
     command
@@ -549,7 +557,7 @@ void add_volume_options(CLI::App& command, setup_command& options) {
 
 // The few options that most set-ups need stay in the first group of --help.
 void group_options(CLI::App& command) {
-    const std::pair<const char*, word_list> groups[] = {
+    const std::pair<const char*, plan::word_list> groups[] = {
         {"For a quorum disk, and for two sites",
          {"--copy-to", "--receive", "--quorum-volume", "--quorum"}},
         {"For what a lost network does",

@@ -66,8 +66,9 @@ std::string copy_attributes(const control::copy_daemon_status& status, double be
     return to_lines(worst, rounded_up(behind_ms), reason.empty(), reason);
 }
 
-std::string copy_attributes_without_daemon(const std::string& problem, absence why) {
-    return to_lines(why == absence::maintenance ? "maintenance" : "unreachable", 0, false, problem);
+std::string copy_attributes_without_daemon(const std::string& problem, control::absence why) {
+    return to_lines(why == control::absence::maintenance ? "maintenance" : "unreachable", 0, false,
+                    problem);
 }
 
 std::string copy_status_text(const control::copy_daemon_status& status) {

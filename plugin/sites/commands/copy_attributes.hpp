@@ -16,7 +16,7 @@ std::string copy_attributes(const control::copy_daemon_status& status, double be
 // Returns the NAME=VALUE lines to publish when diskhb-copyd is not responding; `problem` is the
 // reason.
 std::string copy_attributes_without_daemon(const std::string& problem,
-                                           absence why = absence::stopped);
+                                           control::absence why = control::absence::stopped);
 
 std::string copy_status_text(const control::copy_daemon_status& status);
 

@@ -5,7 +5,7 @@
 
 #include "diskhb/error.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::sites {
 namespace {
 
 void refuse_volumes_if(bool is_wrong, const std::string& text) {
@@ -97,4 +97,4 @@ std::set<std::uint32_t> site_by_send_volumes(const std::map<std::uint32_t, std::
     return site;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::sites

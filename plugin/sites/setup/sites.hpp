@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace diskhb::cli {
+namespace diskhb::sites {
 
 // The uuids are empty for a volume that is not formatted.
 struct site_view {
@@ -33,4 +33,4 @@ std::set<std::uint32_t> site_of(const std::vector<site_view>& views, const std::
 std::set<std::uint32_t> site_by_send_volumes(const std::map<std::uint32_t, std::string>& sends,
                                              const std::string& send, const std::string& receive);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::sites

@@ -15,7 +15,7 @@
 #include "plugin/text/table.hpp"
 #include "plugin/text/waiting.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 struct check_command {
@@ -34,13 +34,13 @@ struct check_command {
 // The process that asks judges the cluster itself.
 control::cluster_check_output check_this_node(const check_command& command) {
     try {
-        const auto config = read_host_config(command.config);
-        auto input = survey_node(config, command.socket, command.for_watch);
+        const auto config = cli::read_host_config(command.config);
+        auto input = cli::survey_node(config, command.socket, command.for_watch);
         if (command.for_status && (input.users.has_dlm || input.users.dlm_uses_sctp)) {
             ask_others(input.cluster, config, command.socket);
-            add_dlm_of_cluster(input);
+            cli::add_dlm_of_cluster(input);
         }
-        return check_node(input);
+        return cli::check_node(input);
     } catch (const setup_error& problem) {
         return {cli::output_of(std::vector{finding_of(problem)}), "", "", {}};
     }
@@ -48,17 +48,17 @@ control::cluster_check_output check_this_node(const check_command& command) {
 
 bool has_just_started(const std::string& socket) {
     constexpr unsigned start_s = 3;
-    const auto status = ring_status_if_any(socket);
+    const auto status = cli::ring_status_if_any(socket);
     return status &&
            (status->uptime_s < start_s ||
             std::ranges::count(status->rings, "watching_slot", &control::ring_status::state) != 0);
 }
 
 // An upgrade runs --local right after the package has restarted diskhbd.
-cluster_check check_after_start(const host_config& config, const check_command& command) {
+cluster_check check_after_start(const cli::host_config& config, const check_command& command) {
     const bool waits = command.local && !command.nagios && has_just_started(command.socket);
     cluster_check check;
-    wait_while(std::chrono::seconds(waits ? 10 : 0), false, [&] {
+    cli::wait_while(std::chrono::seconds(waits ? 10 : 0), false, [&] {
         check = check_cluster(config, command.socket, !command.local);
         return check.is_fine() ? "" : check.state.reason;
     });
@@ -67,9 +67,9 @@ cluster_check check_after_start(const host_config& config, const check_command& 
 
 int run_check(const check_command& command) {
     if (command.ring_idle) {
-        const auto picture = survey_cluster(read_host_config(command.config), command.socket);
-        const auto missing = missing_members(picture);
-        const auto need = missing.empty() ? ring_need(picture, true) : missing;
+        const auto picture = survey_cluster(cli::read_host_config(command.config), command.socket);
+        const auto missing = health::missing_members(picture);
+        const auto need = missing.empty() ? health::ring_need(picture, true) : missing;
         if (!need.empty()) {
             throw setup_error(exit_unsafe, need);
         }
@@ -77,12 +77,12 @@ int run_check(const check_command& command) {
         return exit_ok;
     }
     if (command.for_watch || command.for_status) {
-        print_output(check_this_node(command));
+        cli::print_output(check_this_node(command));
         return exit_ok;
     }
     cluster_check check;
     try {
-        const auto config = read_host_config(command.config);
+        const auto config = cli::read_host_config(command.config);
         check = command.for_metrics
                     ? cluster_check{survey_protection(config, command.socket, true), {}}
                     : check_after_start(config, command);
@@ -100,18 +100,19 @@ int run_check(const check_command& command) {
         return code;
     }
     if (command.json) {
-        print_output(output_of(check));
+        cli::print_output(output_of(check));
     } else {
         const auto table =
-            command.verbose ? forecast_table(ring_status_if_any(command.socket)) : "";
-        fmt::print("{}", folded(to_text(check, command.verbose) + table, terminal_width()));
+            command.verbose ? text::forecast_table(cli::ring_status_if_any(command.socket)) : "";
+        fmt::print("{}",
+                   cli::folded(to_text(check, command.verbose) + table, cli::terminal_width()));
     }
     return check.is_fine() ? exit_ok : exit_failed;
 }
 
 }  // namespace
 
-verb add_check(CLI::App& app) {
+cli::verb add_check(CLI::App& app) {
     auto options = std::make_shared<check_command>();
     CLI::App* const command = app.add_subcommand(
         "check", "Check configuration, ring, quorum, storage and firewall on all nodes");
@@ -130,8 +131,8 @@ verb add_check(CLI::App& app) {
     command->add_flag("--for-metrics", options->for_metrics, "")->group("");
     command->add_flag("--for-watch", options->for_watch, "")->group("");
     command->add_option("--config", options->config, "diskhb.toml")->capture_default_str();
-    add_socket_option(*command, options->socket);
+    cli::add_socket_option(*command, options->socket);
     return {command, [options] { return run_check(*options); }};
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

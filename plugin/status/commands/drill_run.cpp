@@ -20,7 +20,7 @@
 #include "plugin/text/path_text.hpp"
 #include "plugin/text/text.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 using std::chrono::milliseconds;
@@ -47,7 +47,7 @@ bool makes_copies(const std::optional<control::ring_daemon_status>& daemon) {
 
 std::uint64_t packets_copied(const control::ring_daemon_status& daemon) {
     std::uint64_t sum = 0;
-    for (const auto& path : node_paths(daemon)) {
+    for (const auto& path : text::node_paths(daemon)) {
         sum += path.packets_copied;
     }
     return sum;
@@ -55,10 +55,10 @@ std::uint64_t packets_copied(const control::ring_daemon_status& daemon) {
 
 class drill_run {
   public:
-    drill_run(const drill_command& command, drill_record& record)
+    drill_run(const drill_command& command, cli::drill_record& record)
         : command_(command),
           record_(record),
-          config_(read_host_config(command.config).with_ring()),
+          config_(cli::read_host_config(command.config).with_ring()),
           session_({.config = config_, .socket = command.socket, .in_group = true, .may_cut = true},
                    handlers()),
           timer_(session_.loop()) {
@@ -70,8 +70,9 @@ class drill_run {
     int run() {
         print_progress("checking the cluster");
         facts_.setup = check_files();
-        facts_.limits = limits_of(facts_.conf, facts_.ring_links, makes_copies(record_.daemon));
-        facts_.pacemaker = ask_pacemaker_health();
+        facts_.limits =
+            cli::limits_of(facts_.conf, facts_.ring_links, makes_copies(record_.daemon));
+        facts_.pacemaker = cli::ask_pacemaker_health();
         began_ = steady::now();
         step();
         session_.run();
@@ -79,8 +80,8 @@ class drill_run {
     }
 
   private:
-    cluster_session::handlers handlers() {
-        cluster_session::handlers call;
+    cli::cluster_session::handlers handlers() {
+        cli::cluster_session::handlers call;
         call.on_event = [this](const auto& event) {
             if (script_) {
                 take_event(event);
@@ -126,12 +127,12 @@ class drill_run {
 
     std::vector<finding> check_files() {
         // Check only this node, because every other node reports its own links.
-        const auto input = survey_node(config_, command_.socket);
+        const auto input = cli::survey_node(config_, command_.socket);
         record_.daemon = input.status;
         if (!input.links) {
-            (void)ask_corosync();  // throws with the exit code for the cause
+            (void)cli::ask_corosync();  // throws with the exit code for the cause
         }
-        return check_setup(input);
+        return cli::check_setup(input);
     }
 
     void print_progress(const std::string& what) {
@@ -232,14 +233,14 @@ class drill_run {
                                    printable(view.refusal));
             }
         }
-        return is_drill_due(read_last_drill(), std::time(nullptr))
+        return cli::is_drill_due(cli::read_last_drill(), std::time(nullptr))
                    ? ""
                    : "a drill has passed within the last hour";
     }
 
     void print(const std::string& text) const {
         if (command_.json) {
-            print_output(record_.output);
+            cli::print_output(record_.output);
         } else {
             fmt::print("{}", text);
         }
@@ -258,15 +259,15 @@ class drill_run {
         }
         facts_.state = session_.state();
         facts_.names = session_.names();
-        const auto checks = check_drill(facts_);
-        const bool is_safe_now = is_safe(checks);
+        const auto checks = cli::check_drill(facts_);
+        const bool is_safe_now = cli::is_safe(checks);
         record_.output.refused = !is_safe_now;
-        record_.output.checks = checks_output(checks);
+        record_.output.checks = cli::checks_output(checks);
         if (is_safe_now && !command_.check_only) {
             start();
             return;
         }
-        print(checks_text(checks) +
+        print(cli::checks_text(checks) +
               (is_safe_now ? "it is safe to run a drill now\n" : "refused: nothing was changed\n"));
         finish(is_safe_now ? exit_ok : exit_unsafe);
     }
@@ -288,7 +289,7 @@ class drill_run {
         // Long enough for the participants to notice that a node is not sending.
         plan.before = std::max<milliseconds>(plan.after, plan.silence + step_interval * 10);
         if (record_.daemon) {
-            plan.before = std::max(plan.before, wait_before_cut(*record_.daemon));
+            plan.before = std::max(plan.before, cli::wait_before_cut(*record_.daemon));
         }
         plan.latency_max = milliseconds(facts_.limits.latency_max_ms);
         for (const auto& [node_id, member] : answered_) {
@@ -319,7 +320,8 @@ class drill_run {
     }
 
     void judge_copies(drill::drill_result& result) const {
-        const auto now = ask_status_if_any<control::ring_daemon_status>(command_.socket).status;
+        const auto now =
+            cli::ask_status_if_any<control::ring_daemon_status>(command_.socket).status;
         const std::uint64_t before = packets_copied(*record_.daemon);
         result.packets_copied = std::max(now ? packets_copied(*now) : 0, before) - before;
         if (result.has_passed && result.packets_copied == 0U) {
@@ -334,10 +336,10 @@ class drill_run {
         if (facts_.limits.has_copies) {
             judge_copies(result);
         }
-        auto& output = record_.output.result.emplace(output_of(result, session_.names()));
+        auto& output = record_.output.result.emplace(cli::output_of(result, session_.names()));
         output.for_all = command_.for_all;
         output.states = states_;
-        print(result_text(result, session_.names()));
+        print(cli::result_text(result, session_.names()));
         if (!result.has_passed) {
             finish(exit_failed);
             return;
@@ -360,10 +362,10 @@ class drill_run {
     }
 
     drill_command command_;
-    drill_record& record_;
-    drill_facts& facts_ = record_.facts;
-    host_config config_;
-    cluster_session session_;
+    cli::drill_record& record_;
+    cli::drill_facts& facts_ = record_.facts;
+    cli::host_config config_;
+    cli::cluster_session session_;
     boost::asio::steady_timer timer_;
     std::map<std::uint32_t, corosync::group_member> answered_;
     std::optional<drill::drill_script> script_;
@@ -382,8 +384,8 @@ class drill_run {
 
 }  // namespace
 
-int carry_out(const drill_command& command, drill_record& record) {
+int carry_out(const drill_command& command, cli::drill_record& record) {
     return drill_run(command, record).run();
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -6,7 +6,7 @@
 #include "plugin/config/cluster_config.hpp"
 #include "plugin/drill/drill_page.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
 struct drill_command {
     std::string config = daemon::config_path_default;
@@ -24,6 +24,6 @@ struct drill_command {
 };
 
 // Fills `record`, and returns the exit code. Restores the network however it ends.
-int carry_out(const drill_command& command, drill_record& record);
+int carry_out(const drill_command& command, cli::drill_record& record);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -9,7 +9,7 @@
 namespace diskhb::cli {
 namespace {
 
-int run_drill(const drill_command& command) {
+int run_drill(const status::drill_command& command) {
     if (!command.guard.empty()) {
         return drill::cut_guard_main(command.guard);
     }
@@ -17,7 +17,7 @@ int run_drill(const drill_command& command) {
     // cut.
     drill_record record;
     return run_with_page(
-        command.report, [&] { return carry_out(command, record); },
+        command.report, [&] { return status::carry_out(command, record); },
         [&](const auto& origin, const auto& problem) {
             return drill_page(record, origin, problem);
         });
@@ -26,7 +26,7 @@ int run_drill(const drill_command& command) {
 }  // namespace
 
 verb add_drill(CLI::App& app) {
-    auto options = std::make_shared<drill_command>();
+    auto options = std::make_shared<status::drill_command>();
     CLI::App* const command =
         app.add_subcommand("drill",
                            "Fire drill: cut the network for a few seconds and test that the "

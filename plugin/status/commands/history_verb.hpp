@@ -4,8 +4,8 @@
 
 #include "plugin/command/verb.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
-verb add_history(CLI::App& app);
+cli::verb add_history(CLI::App& app);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

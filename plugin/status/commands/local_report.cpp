@@ -49,7 +49,7 @@ void remove_arguments(toml::node& node, bool is_command, secret_filter& secrets)
 }
 
 control::report_part record_part(const std::string& socket) {
-    const auto record = own_record(socket, {std::numeric_limits<std::int64_t>::max()});
+    const auto record = status::own_record(socket, {std::numeric_limits<std::int64_t>::max()});
     return {"record.json",
             "diskhb-watch or its file, and diskhbd",
             {},
@@ -74,8 +74,8 @@ class report_collector {
         plan_volumes();
         const auto until =
             std::chrono::steady_clock::now() + std::chrono::seconds(options_.timeout_s);
-        auto decisions =
-            in_background("dhb-decisions", [] { return saved_decisions(decisions_folder); });
+        auto decisions = host::in_background(
+            "dhb-decisions", [] { return status::saved_decisions(decisions_folder); });
         run();
         if (record_.valid()) {
             parts_.push_back(record_.get());
@@ -177,7 +177,7 @@ class report_collector {
         plan("corosync-quorum.txt", {"corosync-quorumtool", "-s", "-i"}, 2);
         plan("corosync-cmap.txt", {"corosync-cmapctl"});
         try {
-            const auto conf = daemon::read_node_file(conf_path_);
+            const auto conf = config::read_node_file(conf_path_);
             if (const auto log = conf.find("logging.logfile");
                 log && conf.find("logging.to_logfile") == "yes") {
                 plan("corosync.log", {"tail", "--lines=20000", "--", *log});
@@ -201,7 +201,7 @@ class report_collector {
         }
         const auto socket =
             settings_["control"]["socket"].value_or(std::string(control_socket_default));
-        record_ = in_background("dhb-record", [socket] { return record_part(socket); });
+        record_ = host::in_background("dhb-record", [socket] { return record_part(socket); });
         for (std::size_t index = 0; settings_["ring"][index]; ++index) {
             if (settings_["ring"][index]["copy_target"]) {
                 plan_verb("copy-status.txt", {"copy", "status"}, "control.copy_socket");

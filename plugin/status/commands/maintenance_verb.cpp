@@ -53,7 +53,7 @@ std::optional<Status> add_daemon(const std::string& socket, maintenance_facts& f
     auto answer = ask_status_if_any<Status>(socket);
     if (answer.status) {
         facts.daemons.push_back({Status::daemon, "running", {}});
-    } else if (answer.why == absence::maintenance) {
+    } else if (answer.why == control::absence::maintenance) {
         facts.daemons.push_back({Status::daemon, "maintenance", {}});
     } else {
         facts.daemons.push_back({Status::daemon, "unknown", answer.problem});
@@ -64,14 +64,14 @@ std::optional<Status> add_daemon(const std::string& socket, maintenance_facts& f
 // A daemon that still runs counts, even if diskhb.toml no longer configures it.
 bool is_there(const std::string& socket) {
     const auto answer = status_reply_if_any(socket, "a daemon", status_timeout);
-    return answer.status || answer.why == absence::maintenance;
+    return answer.status || answer.why == control::absence::maintenance;
 }
 
 // Empty if corosync.conf cannot be read, which must not prevent the end of a maintenance.
 watch::node_names names_in(const host_config& config) {
     watch::node_names names;
     try {
-        for (const auto& node : daemon::read_node_file(config.corosync_conf).nodes) {
+        for (const auto& node : config::read_node_file(config.corosync_conf).nodes) {
             names[node.node_id] = node.name;
         }
     } catch (const setup_error&) {
@@ -130,7 +130,7 @@ void release_volumes(const maintenance_command& command, const std::string& name
     const auto problem = wait_while(std::chrono::seconds(command.timeout_s), !command.json, [&] {
         const auto answer = status_reply_if_any(socket, name, status_timeout);
         if (!answer.status) {
-            return answer.why == absence::maintenance ? std::string() : answer.problem;
+            return answer.why == control::absence::maintenance ? std::string() : answer.problem;
         }
         const int pid = read_status<control::daemon_status>(*answer.status).pid;
         if (std::exchange(signalled, pid) != pid) {
@@ -163,7 +163,7 @@ void remove_request() {
 maintenance_facts gather_for_guard(const maintenance_command& command) {
     auto facts = gather_maintenance(command);
     if (facts.corosync_problem.empty()) {
-        ask_others(facts.cluster, command.settings, command.sockets.ring);
+        status::ask_others(facts.cluster, command.settings, command.sockets.ring);
     }
     return facts;
 }
@@ -233,17 +233,17 @@ int print_state(const maintenance_command& command, const maintenance_facts& fac
 
 // All nodes at once: a ring that reaches only some of them protects none.
 maintenance_facts turn_all(const maintenance_command& command, bool is_on) {
-    auto others = other_nodes(daemon::read_node_file(command.settings.corosync_conf));
+    auto others = host::other_nodes(config::read_node_file(command.settings.corosync_conf));
     if (const auto why = is_on ? maintenance_refusal(gather_for_guard(command)) : "";
         !why.empty()) {
         throw setup_error(exit_unsafe, "maintenance refused: " + why);
     }
     const std::string word = is_on ? "on" : "off";
     auto there = std::async(std::launch::async, [&] {
-        run_on(others,
-               {"maintenance", word, "--config", std::filesystem::absolute(command.config),
-                "--timeout", std::to_string(command.timeout_s)},
-               std::chrono::seconds(3 * command.timeout_s + 60));
+        host::run_on(others,
+                     {"maintenance", word, "--config", std::filesystem::absolute(command.config),
+                      "--timeout", std::to_string(command.timeout_s)},
+                     std::chrono::seconds(3 * command.timeout_s + 60));
     });
     (is_on ? turn_on : turn_off)(command);
     there.get();

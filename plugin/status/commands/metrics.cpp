@@ -17,7 +17,7 @@ namespace diskhb::cli {
 namespace {
 
 template <class Status>
-void add_daemon(const sampler& all, const std::optional<Status>& status) {
+void add_daemon(const text::sampler& all, const std::optional<Status>& status) {
     const auto out = all.with("daemon", Status::daemon);
     out.gauge("up", "Whether the daemon is responding on its control socket.", status.has_value());
     if (status) {
@@ -26,7 +26,7 @@ void add_daemon(const sampler& all, const std::optional<Status>& status) {
     }
 }
 
-void add_counters(const sampler& out, const control::ring_status& ring) {
+void add_counters(const text::sampler& out, const control::ring_status& ring) {
     for (std::size_t index = 0; index < counter_count; ++index) {
         const auto which = static_cast<counter>(index);
         if (const auto count = control::find_count(ring.counters, counter_name(which))) {
@@ -46,7 +46,7 @@ void add_counters(const sampler& out, const control::ring_status& ring) {
 }
 
 // A route that this node uses, carries for other nodes, or both.
-void add_route(const sampler& out, const control::route_status& route) {
+void add_route(const text::sampler& out, const control::route_status& route) {
     if (route.way) {
         out.choice("way", "Path that the route uses: 1 for the current path, 0 for the others.",
                    {"gateway", "ring", "none"}, *route.way);
@@ -66,7 +66,7 @@ void add_route(const sampler& out, const control::route_status& route) {
     }
 }
 
-void add_peer_path(const sampler& out, const control::peer_path_status& path) {
+void add_peer_path(const text::sampler& out, const control::peer_path_status& path) {
     out.gauge("on_ring", "Whether traffic to the address goes over the ring.", path.way == "ring");
     out.gauge("network_answers",
               "Whether the address answers probes reliably, unless Corosync keeps reaching its "
@@ -79,7 +79,7 @@ void add_peer_path(const sampler& out, const control::peer_path_status& path) {
     out.total("bytes_received", "Bytes received from it over the ring.", path.bytes_received);
 }
 
-void add_node_path(const sampler& out, const control::node_path_status& path) {
+void add_node_path(const text::sampler& out, const control::node_path_status& path) {
     out.choice("way", "Corosync's path to the node: 1 for the current path, 0 for the others.",
                {"network", "ring", "none", "unknown"}, path.way);
     out.gauge("ring_stands_back", "Whether the ring stands back from the node.",
@@ -108,7 +108,7 @@ void add_node_path(const sampler& out, const control::node_path_status& path) {
     }
 }
 
-void add_peer(const sampler& out, const control::ring_peer_status& peer) {
+void add_peer(const text::sampler& out, const control::ring_peer_status& peer) {
     // Add no sample while the volume is not responding on this node, because 0 would mean that the
     // peer is dead.
     if (peer.state != "unseen") {
@@ -144,7 +144,7 @@ void add_peer(const sampler& out, const control::ring_peer_status& peer) {
 }
 
 // A volume from which this node reads copies of other nodes' writes.
-void add_receive_area(const sampler& out, const control::receive_status& area) {
+void add_receive_area(const text::sampler& out, const control::receive_status& area) {
     out.label("info", "Nodes whose writes are read from the receive volume", "nodes",
               fmt::format("{}", fmt::join(area.nodes, ",")));
     out.volume_state("State of the receive volume: 1 for the current state, 0 for the others.",
@@ -159,7 +159,7 @@ void add_receive_area(const sampler& out, const control::receive_status& area) {
 }
 
 // The replication of this node's writes to the other site.
-void add_copy(const sampler& out, const control::replication_status& copy) {
+void add_copy(const text::sampler& out, const control::replication_status& copy) {
     if (copy.mode.empty() || copy.mode == "none") {
         return;
     }
@@ -197,7 +197,7 @@ void add_copy(const sampler& out, const control::replication_status& copy) {
               copy.flushes.value_or(0));
 }
 
-void add_ring(const sampler& out, const control::ring_status& ring) {
+void add_ring(const text::sampler& out, const control::ring_status& ring) {
     out.volume_state("State of the ring: 1 for the current state, 0 for the others.", ring);
     out.gauge("interface_up", "Whether the interface of the ring is up.", ring.interface_up);
     out.gauge("interface_ok",
@@ -229,8 +229,8 @@ void add_ring(const sampler& out, const control::ring_status& ring) {
     add_copy(out.about("copy"), ring.copy);
 }
 
-void add_ring_daemon(const sampler& out, const control::ring_daemon_status& status) {
-    add_relay_metrics(out.about("relay"), status);
+void add_ring_daemon(const text::sampler& out, const control::ring_daemon_status& status) {
+    traffic::add_relay_metrics(out.about("relay"), status);
     if (status.node_list) {
         out.gauge("node_list_current",
                   "Whether diskhbd is using the current node list from corosync.conf; 0 until "
@@ -249,7 +249,7 @@ void add_ring_daemon(const sampler& out, const control::ring_daemon_status& stat
 }
 
 // An action can be over before the next scrape, so each also has its latest time.
-void add_node_actions(const sampler& out, const std::vector<control::episode>& episodes) {
+void add_node_actions(const text::sampler& out, const std::vector<control::episode>& episodes) {
     using enum control::episode_kind;
     using control::episode_end;
     const auto in_force = [&](const char* name, const char* help, control::episode_kind kind) {
@@ -284,7 +284,7 @@ void add_node_actions(const sampler& out, const std::vector<control::episode>& e
            episode_end::failed);
 }
 
-void add_actions(const sampler& out, const control::ring_daemon_status& status,
+void add_actions(const text::sampler& out, const control::ring_daemon_status& status,
                  const std::vector<control::episode>& episodes) {
     std::map<std::uint32_t, std::string> names{{status.node, status.name}};
     for (const auto& ring : status.rings) {
@@ -307,8 +307,8 @@ std::string metrics_text(const std::optional<control::ring_daemon_status>& ring,
                          const std::optional<control::quorum_daemon_status>& quorum,
                          last_drill drill_passed, const std::optional<std::string>& in_maintenance,
                          protection level) {
-    metric_families families;
-    const sampler out{families, "diskhb_"};
+    text::metric_families families;
+    const text::sampler out{families, "diskhb_"};
     add_daemon(out, ring);
     add_daemon(out, quorum);
     if (ring) {
@@ -318,7 +318,7 @@ std::string metrics_text(const std::optional<control::ring_daemon_status>& ring,
         add_actions(out.about("action"), *ring, episodes->episodes);
     }
     if (quorum) {
-        add_quorum_metrics(out.about("quorum"), *quorum);
+        quorumd::add_quorum_metrics(out.about("quorum"), *quorum);
     }
     if (drill_passed) {
         out.gauge("drill_last_passed_timestamp_seconds",

@@ -62,7 +62,7 @@ std::string gather(const metrics_command& command) {
     }
     const auto episodes = ring.status ? episodes_for_metrics(command.sockets.ring) : std::nullopt;
     return metrics_text(ring.status, episodes, quorum.status, read_last_drill(), name,
-                        ask_level(command.sockets.ring));
+                        status::ask_level(command.sockets.ring));
 }
 
 tcp::endpoint parse_endpoint(const std::string& text) {

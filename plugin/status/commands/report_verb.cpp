@@ -34,14 +34,14 @@ struct report_command {
 };
 
 // The other nodes in corosync.conf. Throws setup_error.
-std::vector<remote_node> nodes_in(const std::string& config) {
+std::vector<host::remote_node> nodes_in(const std::string& config) {
     std::string conf_path = corosync_path_default;
     try {
         conf_path = read_host_config(config).corosync_conf;
     } catch (const setup_error&) {
         // The report of this node names the problem.
     }
-    return other_nodes(daemon::read_node_file(conf_path));
+    return host::other_nodes(config::read_node_file(conf_path));
 }
 
 control::report_node read_node_report(const std::string& name, const daemon::program_result& done) {
@@ -66,7 +66,7 @@ control::report_node read_node_report(const std::string& name, const daemon::pro
 
 std::vector<control::report_node> collect_reports(const report_command& command) {
     std::vector<control::report_node> nodes;
-    std::vector<remote_node> others;
+    std::vector<host::remote_node> others;
     for (const auto& host : command.hosts) {
         others.push_back({host, {host}});
     }
@@ -90,12 +90,12 @@ std::vector<control::report_node> collect_reports(const report_command& command)
     }
     const auto timeout = std::chrono::seconds(options.timeout_s) + journal_timeout;
     fmt::print(stderr, "diskhb: collecting for at most {} s from each node that answers\n",
-               (timeout + ssh_timeout).count());
-    auto remote = std::async(std::launch::async, run_on, std::ref(others), words, timeout);
+               (timeout + host::ssh_timeout).count());
+    auto remote = std::async(std::launch::async, host::run_on, std::ref(others), words, timeout);
     words.insert(words.begin(), daemon::own_program());
     words.emplace_back("--with-history");
     nodes.push_back(read_node_report(corosync::read_host_identity().node_name,
-                                     daemon::run_one({words}, timeout + ssh_timeout)));
+                                     daemon::run_one({words}, timeout + host::ssh_timeout)));
     remote.get();
     for (const auto& node : others) {
         nodes.push_back(read_node_report(node.name, node.result));

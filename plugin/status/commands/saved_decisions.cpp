@@ -9,7 +9,7 @@
 
 #include "plugin/host/state_file.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
 std::vector<control::report_part> saved_decisions(const std::string& folder) {
     constexpr std::size_t files_max = 64;         // more than diskhbd keeps
@@ -30,7 +30,7 @@ std::vector<control::report_part> saved_decisions(const std::string& folder) {
     }
     std::size_t room = decisions_bytes_max;
     for (const auto& name : names) {
-        const auto file = read_state_file(folder, name, room);
+        const auto file = host::read_state_file(folder, name, room);
         if (file.error == ENOENT) {
             continue;  // diskhbd has just replaced it
         }
@@ -50,4 +50,4 @@ std::vector<control::report_part> saved_decisions(const std::string& folder) {
     return parts;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

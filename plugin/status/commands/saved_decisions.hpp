@@ -5,11 +5,11 @@
 
 #include "plugin/control/report_output.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
 inline constexpr std::size_t decisions_bytes_max = 8 << 20;  // of all files together
 
 // The newest first. A file that is not taken has a problem.
 std::vector<control::report_part> saved_decisions(const std::string& folder);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -93,7 +93,7 @@ std::string secret_filter::apply(std::string_view text) const {
 
 std::string secret_filter::apply_to_cib(const std::string& cib) const {
     // A rule may compare with a secret, unless the attribute is Pacemaker's own or ours.
-    std::istringstream rest(model::xml_node(cib).text_without(fmt::format(
+    std::istringstream rest(pacemaker::xml_node(cib).text_without(fmt::format(
         "//*[not(self::nvpair[contains('{}',concat(' ',@name,' '))] or "
         "self::expression[starts-with(@attribute,'#') or starts-with(@attribute,'diskhb-') or "
         "@attribute='pingd'])]/@value"

@@ -12,7 +12,7 @@
 #include "base/printable.hpp"
 #include "diskhb/error.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 // The units of systemd.time(7), which libsystemd does not export.
@@ -111,4 +111,4 @@ std::time_t parse_since(const std::string& text, std::time_t now) {
     return *time;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -171,18 +171,18 @@ std::string status_lines(const control::ring_daemon_status& status) {
     for (const auto& ring : status.rings) {
         text += ring_lines(ring);
     }
-    text += status.paths ? path_lines(*status.paths) : "";
-    text += relay_lines(status);
+    text += status.paths ? text::path_lines(*status.paths) : "";
+    text += traffic::relay_lines(status);
     return text + (status.peers ? peer_path_lines(*status.peers) : "") + route_lines(status.routes);
 }
 
 using lazy_config = std::shared_future<host_config>;
 
-cluster_state summary(const status_command& command, const lazy_config& config) {
+status::cluster_state summary(const status_command& command, const lazy_config& config) {
     try {
-        return survey_protection(config.get(), command.socket);
+        return status::survey_protection(config.get(), command.socket);
     } catch (const setup_error& problem) {
-        return protection_without_files(problem, command.socket);
+        return status::protection_without_files(problem, command.socket);
     }
 }
 
@@ -216,7 +216,7 @@ cluster_answer ask_around(const status_command& command, const lazy_config& conf
     cluster_answer answer;
     try {
         const auto picture = ask_cluster(config.get().with_ring(), command.socket);
-        answer.output = output_of(picture);
+        answer.output = cli::output_of(picture);
         answer.text = "\n" + cluster_text(picture);
     } catch (const setup_error& problem) {
         answer.output.error = problem.what();
@@ -244,7 +244,7 @@ int run_status(const status_command& command) {
     }
     const lazy_config config = std::async(std::launch::deferred, read_host_config, command.config);
     if (!command.json) {
-        fmt::print("{}", folded(to_text(summary(command, config)), terminal_width()));
+        fmt::print("{}", folded(status::to_text(summary(command, config)), terminal_width()));
     }
     cluster_answer cluster;
     if (command.cluster) {

@@ -211,7 +211,7 @@ std::string top_picture(const top_facts& input) {
                 all.of(&control::ring_daemon_status::rings, &control::ring_status::interface, ring),
                 input.width);
         }
-        text += now.paths ? path_lines(*now.paths) : "";
+        text += now.paths ? text::path_lines(*now.paths) : "";
         text += now.peers ? peers_part(input, *now.peers) : "";
     }
     if (input.quorum) {

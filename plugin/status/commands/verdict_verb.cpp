@@ -36,12 +36,12 @@ struct verdict_command {
 };
 
 // `silence` says why there is no answer from a diskhbd whose ring still works.
-cluster_picture gather(const verdict_command& command, std::optional<host_config>& config,
-                       std::string& silence) {
+health::cluster_picture gather(const verdict_command& command, std::optional<host_config>& config,
+                               std::string& silence) {
     const auto links = ask_corosync();
     const auto answer = ask_status_if_any<control::ring_daemon_status>(command.socket);
     if (answer.status) {
-        return own_picture(*answer.status, links, command.ring);
+        return health::own_picture(*answer.status, links, command.ring);
     }
     config = read_host_config(command.config);
     const auto& rings = config->with_ring().rings;
@@ -52,9 +52,9 @@ cluster_picture gather(const verdict_command& command, std::optional<host_config
                           fmt::format("{}: no ring {} is configured", config->path, command.ring));
     }
     // The daemon took the connection. If it is frozen, its links have gone down during the wait.
-    const bool is_busy = answer.why == absence::busy;
-    cluster_picture picture;
-    add_own_sight(picture, answer, is_busy ? ask_corosync() : links, config->links());
+    const bool is_busy = answer.why == control::absence::busy;
+    health::cluster_picture picture;
+    health::add_own_sight(picture, answer, is_busy ? ask_corosync() : links, config->links());
     auto& seen = picture.own_view();
     seen.rings.front().interface = rings.front().interface;
     for (const auto& peer : seen.others) {
@@ -71,7 +71,7 @@ cluster_picture gather(const verdict_command& command, std::optional<host_config
 // network, and must not delay the verdict for long.
 std::optional<std::vector<std::string>> what_needs_the_network(const verdict_command& command,
                                                                std::optional<host_config> known) {
-    std::packaged_task<network_users()> search([known = std::move(known), command] {
+    std::packaged_task<status::network_users()> search([known = std::move(known), command] {
         const auto config = known ? *known : read_host_config(command.config);
         return find_network_users(
             daemon::read_cluster(config.root, config.path, daemon::real_host()), config,
@@ -86,7 +86,7 @@ std::optional<std::vector<std::string>> what_needs_the_network(const verdict_com
     }
     try {
         std::vector<std::string> names;
-        for (const auto& each : needs_of(users.get())) {
+        for (const auto& each : status::needs_of(users.get())) {
             if (!each.is_covered) {
                 names.push_back(printable(each.name));
             }
@@ -113,7 +113,7 @@ int run_verdict(const verdict_command& command) {
     const verdict_options options{daemon::is_outage_planned(),
                                   !does_ring_stand_back(picture) || may_be_quorate()};
     // A drill must move no resource. People still see the truth.
-    const auto drilled = command.attributes ? drilled_node() : std::nullopt;
+    const auto drilled = command.attributes ? host::drilled_node() : std::nullopt;
     auto report = judge(drilled ? without_drill(picture, *drilled) : picture, options);
     if (!silence.empty() && report.how == verdict::ok) {
         report.how = verdict::unknown;

@@ -7,7 +7,7 @@
 namespace diskhb::cli {
 
 verb add_watch(CLI::App& app) {
-    auto options = std::make_shared<watch_command>();
+    auto options = std::make_shared<status::watch_command>();
     CLI::App* const command = app.add_subcommand(
         "watch", "Report immediately when the cluster switches between network and ring");
     command
@@ -31,7 +31,7 @@ verb add_watch(CLI::App& app) {
         ->needs(serve);
     add_socket_option(*command, options->socket);
     command->add_flag("--json", options->json, "print one line of JSON for each event");
-    return {command, [options] { return run_watch(*options); }};
+    return {command, [options] { return status::run_watch(*options); }};
 }
 
 }  // namespace diskhb::cli

@@ -7,11 +7,11 @@
 #include "plugin/quorum/keys/quorum_config.hpp"
 #include "plugin/status/group/cluster_status.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
-local_answers ask_here(const host_config& config, const corosync::corosync_conf& conf,
-                       const std::string& socket) {
-    local_answers found;
+health::local_answers ask_here(const cli::host_config& config, const corosync::corosync_conf& conf,
+                               const std::string& socket) {
+    health::local_answers found;
     auto& picture = found.cluster;
     picture.cluster_name = conf.totem.cluster_name;
     picture.wants_vote = conf.has_our_device();
@@ -20,14 +20,14 @@ local_answers ask_here(const host_config& config, const corosync::corosync_conf&
         picture.names[node.node_id] = node.name;
     }
     try {
-        found.daemon = ask_status_if_any<control::ring_daemon_status>(socket);
+        found.daemon = cli::ask_status_if_any<control::ring_daemon_status>(socket);
     } catch (const setup_error& problem) {
         found.daemon.problem = problem.what();
         picture.silence = {finding::severity::unknown, problem.what(), "", "ring"};
     }
     try {
-        const auto links = ask_corosync();
-        picture.votes = ask_votes(links);
+        const auto links = cli::ask_corosync();
+        picture.votes = cli::ask_votes(links);
         found.links = links;
     } catch (const setup_error& problem) {
         const bool is_denied = problem.exit_code() == exit_permission;
@@ -36,22 +36,23 @@ local_answers ask_here(const host_config& config, const corosync::corosync_conf&
     }
     picture.wants_vote |= conf.nodes.empty() && picture.votes && picture.votes->has_device;
     if (picture.wants_vote && config.text) {
-        picture.quorum = ask_status_if_any<control::quorum_daemon_status>(config.quorum_socket(),
-                                                                          std::chrono::seconds(1))
+        picture.quorum = cli::ask_status_if_any<control::quorum_daemon_status>(
+                             config.quorum_socket(), std::chrono::seconds(1))
                              .status;
     }
     if (found.daemon.status && found.daemon.status->paths) {
         picture.evidence = found.daemon.status->paths->evidence;
     }
-    add_own_sight(picture, found.daemon, found.links.value_or(corosync::link_report()),
-                  config.links());
+    health::add_own_sight(picture, found.daemon, found.links.value_or(corosync::link_report()),
+                          config.links());
     return found;
 }
 
-void ask_others(cluster_picture& picture, const host_config& config, const std::string& socket,
-                std::chrono::seconds for_checks) {
+void ask_others(health::cluster_picture& picture, const cli::host_config& config,
+                const std::string& socket, std::chrono::seconds for_checks) {
     try {
-        auto told = picture.silence ? cluster_picture() : ask_cluster(config, socket, for_checks);
+        auto told = picture.silence ? health::cluster_picture()
+                                    : cli::ask_cluster(config, socket, for_checks);
         picture.views.merge(told.views);
         told.notes.erase(picture.local_node_id);
         told.notes.merge(picture.notes);
@@ -63,10 +64,10 @@ void ask_others(cluster_picture& picture, const host_config& config, const std::
     }
 }
 
-cluster_picture survey_cluster(const host_config& config, const std::string& socket) {
-    auto picture = ask_here(config, daemon::read_node_file(config.corosync_conf), socket).cluster;
+health::cluster_picture survey_cluster(const cli::host_config& config, const std::string& socket) {
+    auto picture = ask_here(config, config::read_node_file(config.corosync_conf), socket).cluster;
     ask_others(picture, config, socket);
     return picture;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -9,10 +9,10 @@
 
 #include "base/content_of.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
-using drill::dlm_protocol;
+using control::dlm_protocol;
 
 // The last value of a key, in lines like "key=value" or "key: value".
 std::string last_value(const std::string& conf, const std::string& wanted, std::string value) {
@@ -42,10 +42,11 @@ dlm_protocol dlm_protocol_in(const std::string& conf, const std::string& corosyn
     return is_sctp ? dlm_protocol::sctp : dlm_protocol::tcp;
 }
 
-drill::dlm_protocols read_dlm_protocols(const std::string& corosync_path) {
-    drill::dlm_protocols found;
-    if (access(dlm_conf_path, R_OK) == 0 || errno == ENOENT) {
-        found.configured = dlm_protocol_in(content_of(dlm_conf_path), content_of(corosync_path));
+control::dlm_protocols read_dlm_protocols(const std::string& corosync_path) {
+    control::dlm_protocols found;
+    if (access(control::dlm_conf_path, R_OK) == 0 || errno == ENOENT) {
+        found.configured =
+            dlm_protocol_in(content_of(control::dlm_conf_path), content_of(corosync_path));
     }
     // 0: TCP, 1: SCTP (fs/dlm/config.c).
     if (const auto text = content_of("/sys/kernel/config/dlm/cluster/protocol"); !text.empty()) {
@@ -54,4 +55,4 @@ drill::dlm_protocols read_dlm_protocols(const std::string& corosync_path) {
     return found;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

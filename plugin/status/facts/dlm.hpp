@@ -7,11 +7,11 @@
 
 #include "plugin/control/answers.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
 // The protocol that the texts of dlm.conf(5) and corosync.conf(5) select. A pure function.
-drill::dlm_protocol dlm_protocol_in(const std::string& conf, const std::string& corosync_conf);
+control::dlm_protocol dlm_protocol_in(const std::string& conf, const std::string& corosync_conf);
 // Reads both files and configfs of this host.
-drill::dlm_protocols read_dlm_protocols(const std::string& corosync_path);
+control::dlm_protocols read_dlm_protocols(const std::string& corosync_path);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

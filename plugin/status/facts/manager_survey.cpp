@@ -11,7 +11,7 @@
 #include "plugin/host/programs.hpp"
 #include "plugin/pacemaker/findings/cib.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 // A reload makes systemd-networkd begin its leases anew, and remove the routes and rules of others.
@@ -58,10 +58,10 @@ const char* gain_of(net::loss_need need) {
 }
 
 std::vector<std::string> present_drop_ins() {
-    std::vector<std::string> found{fleeting_interface().drop_in()};
+    std::vector<std::string> found{plan::fleeting_interface().drop_in()};
     std::error_code error;
-    for (const auto& each : std::filesystem::directory_iterator(networkd_folder, error)) {
-        found.push_back(each.path() / drop_in_name);
+    for (const auto& each : std::filesystem::directory_iterator(plan::networkd_folder, error)) {
+        found.push_back(each.path() / plan::drop_in_name);
     }
     std::erase_if(found, [&](const auto& each) { return !std::filesystem::exists(each, error); });
     return found;
@@ -77,22 +77,23 @@ std::string keeping_section(const std::string& interface) {
 // Without Pacemaker, no other node starts a service. A cluster that has no fence device yet may
 // as well turn fencing off.
 net::cluster_guards guards_in(const corosync::corosync_conf& conf, const std::string& cib) {
-    return {conf.nodes.size(), cib.empty() || has_fencing(cib),
-            conf.find("quorum.provider") && !may_run_without_quorum(cib)};
+    return {conf.nodes.size(), cib.empty() || pacemaker::has_fencing(cib),
+            conf.find("quorum.provider") && !pacemaker::may_run_without_quorum(cib)};
 }
 
-manager_facts survey_managers(const host_config& config, const corosync::corosync_conf& conf,
-                              const std::string& cib) {
+plan::manager_facts survey_managers(const cli::host_config& config,
+                                    const corosync::corosync_conf& conf, const std::string& cib) {
     net::netlink kernel;
     kernel.limit_waiting(std::chrono::seconds(2), std::chrono::seconds(4));
     std::set<std::string> of_rings;
-    for (const configured_ring& ring : config.rings) {
+    for (const cli::configured_ring& ring : config.rings) {
         of_rings.insert({ring.interface, ringd::route_interface_of(ring.interface)});
     }
     const auto host = net::read_host_network(kernel, of_rings).value_or(net::host_network());
     const net::cluster_node node{host, net::networks_of(host, {}, {}),
                                  addresses_on_network(conf, config.links()), guards_in(conf, cib)};
-    manager_facts facts{{}, present_drop_ins(), content_of(fleeting_interface().drop_in())};
+    plan::manager_facts facts{
+        {}, present_drop_ins(), content_of(plan::fleeting_interface().drop_in())};
     if (!host.losing_addresses.empty() || !facts.drop_ins.empty()) {
         facts.may_reload_networkd = may_reload_networkd();
     }
@@ -106,7 +107,8 @@ manager_facts survey_managers(const host_config& config, const corosync::corosyn
         if (!each.loses_addresses || !remover || each.link.name == "lo") {
             continue;
         }
-        auto& found = facts.fleeting.emplace_back(fleeting_interface{each.link.name, *remover});
+        auto& found =
+            facts.fleeting.emplace_back(plan::fleeting_interface{each.link.name, *remover});
         if (const auto need = net::need_of_loss(remover->kind, each, node);
             need != net::loss_need::none) {
             found.obstacle = fmt::format("that is left so, since it {}", gain_of(need));
@@ -119,9 +121,9 @@ manager_facts survey_managers(const host_config& config, const corosync::corosyn
     return facts;
 }
 
-std::vector<finding> manager_findings(const manager_facts& facts) {
+std::vector<finding> manager_findings(const plan::manager_facts& facts) {
     std::vector<finding> found;
-    for (const fleeting_interface& each : facts.fleeting) {
+    for (const plan::fleeting_interface& each : facts.fleeting) {
         const bool can_mend = each.obstacle.empty();
         found.push_back(
             {can_mend ? finding::severity::advice : finding::severity::note,
@@ -140,4 +142,4 @@ std::vector<finding> manager_findings(const manager_facts& facts) {
     return found;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -11,7 +11,7 @@
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/plan/manager_facts.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
 // The part of NetworkManager's drop-in for one interface.
 std::string keeping_section(const std::string& interface);
@@ -19,9 +19,9 @@ std::string keeping_section(const std::string& interface);
 // `cib` is empty without Pacemaker. A pure function.
 net::cluster_guards guards_in(const corosync::corosync_conf& conf, const std::string& cib);
 
-manager_facts survey_managers(const host_config& config, const corosync::corosync_conf& conf,
-                              const std::string& cib);
+plan::manager_facts survey_managers(const cli::host_config& config,
+                                    const corosync::corosync_conf& conf, const std::string& cib);
 
-std::vector<finding> manager_findings(const manager_facts& facts);
+std::vector<finding> manager_findings(const plan::manager_facts& facts);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

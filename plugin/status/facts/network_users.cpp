@@ -32,7 +32,7 @@ std::vector<std::string> names_in(const fs::path& folder, const std::string& beg
 }
 
 // Sets on_cluster_network of all paths. The interface matters for targets behind a router.
-void locate_targets(network_users& users, const std::vector<net::ip_address>& own) {
+void locate_targets(status::network_users& users, const std::vector<net::ip_address>& own) {
     net::netlink kernel;
     auto links = kernel.addresses();
     std::erase_if(links,
@@ -79,10 +79,10 @@ net::mount_facts file_system_under(const std::string& file,
 }
 
 // Follows a volume down through loop devices and file systems.
-std::vector<network_target> targets_under(std::string volume,
-                                          const std::vector<net::mount_facts>& mounts) {
+std::vector<status::network_target> targets_under(std::string volume,
+                                                  const std::vector<net::mount_facts>& mounts) {
     constexpr int layers_max = 8;
-    std::vector<network_target> targets;
+    std::vector<status::network_target> targets;
     for (int layer = 0; layer < layers_max && volume.starts_with('/') && targets.empty(); ++layer) {
         if (const auto number = device_number(volume); !number.empty()) {
             for (const auto& path : path_silences(number)) {
@@ -101,8 +101,8 @@ std::vector<network_target> targets_under(std::string volume,
 }
 
 // Fence agents take the address of their device as `ip` or `ipaddr`.
-std::vector<network_device> fence_devices_in(const model::xml_node& cib) {
-    std::vector<network_device> devices;
+std::vector<status::network_device> fence_devices_in(const pacemaker::xml_node& cib) {
+    std::vector<status::network_device> devices;
     for (const auto& each : cib.all("//primitive[@class='stonith'][*]")) {
         auto& found = devices.emplace_back();
         found.name = each["id"];
@@ -152,7 +152,7 @@ bool is_alive(const control::ring_daemon_status& status, std::uint32_t node_id) 
 }
 
 // Judges by what diskhbd carries now, which may differ from its configuration file.
-void sort_drbd_addresses(const control::ring_daemon_status& status, network_users& users) {
+void sort_drbd_addresses(const control::ring_daemon_status& status, status::network_users& users) {
     std::set<std::optional<net::ip_address>> covered;
     std::set<std::optional<net::ip_address>> silent;
     for (const auto& path : status.peers->paths) {
@@ -177,14 +177,14 @@ void sort_drbd_addresses(const control::ring_daemon_status& status, network_user
     }
 }
 
-void find_dlm(const corosync::corosync_conf& conf, const model::xml_node& cib,
-              network_users& users) {
-    const auto [configured, running] = read_dlm_protocols(conf.path);
-    const bool is_running = running != drill::dlm_protocol::unknown;
+void find_dlm(const corosync::corosync_conf& conf, const pacemaker::xml_node& cib,
+              status::network_users& users) {
+    const auto [configured, running] = status::read_dlm_protocols(conf.path);
+    const bool is_running = running != control::dlm_protocol::unknown;
     users.dlm_lockspaces = names_in("/sys/kernel/dlm", "");
     users.has_dlm_resource = cib.has("//*[@type='controld']");
     users.has_dlm = is_running || users.has_dlm_resource;
-    users.dlm_uses_sctp = (is_running ? running : configured) == drill::dlm_protocol::sctp;
+    users.dlm_uses_sctp = (is_running ? running : configured) == control::dlm_protocol::sctp;
 }
 
 const char* cib_path() {
@@ -217,10 +217,11 @@ bool do_peers_work(const corosync::corosync_conf& conf, const control::ring_daem
 
 std::string stored_cib() { return content_of(cib_path()); }
 
-network_users find_network_users(const corosync::corosync_conf& conf, const host_config& config,
-                                 const std::optional<control::ring_daemon_status>& status) {
+status::network_users find_network_users(const corosync::corosync_conf& conf,
+                                         const host_config& config,
+                                         const std::optional<control::ring_daemon_status>& status) {
     const auto& rings = config.rings;
-    network_users found;
+    status::network_users found;
     const auto mounts = net::read_mounts();
     for (const auto& ring : rings) {
         for (const auto& volumes : {ring.written, ring.received}) {
@@ -241,7 +242,7 @@ network_users find_network_users(const corosync::corosync_conf& conf, const host
         sort_drbd_addresses(*status, found);
     }
     const auto cib_text = stored_cib();
-    const model::xml_node cib(cib_text);
+    const pacemaker::xml_node cib(cib_text);
     found.is_cib_closed = cib_text.empty() && access(cib_path(), R_OK) != 0 && errno == EACCES;
     find_dlm(conf, cib, found);
     found.fence_devices = fence_devices_in(cib);

@@ -21,7 +21,8 @@ bool do_peers_work(const corosync::corosync_conf& conf, const control::ring_daem
 
 // May block: resolves host names, and follows the paths of the volumes. `peers` counts only if
 // diskhb.toml has it, and do_peers_work().
-network_users find_network_users(const corosync::corosync_conf& conf, const host_config& config,
-                                 const std::optional<control::ring_daemon_status>& status);
+status::network_users find_network_users(const corosync::corosync_conf& conf,
+                                         const host_config& config,
+                                         const std::optional<control::ring_daemon_status>& status);
 
 }  // namespace diskhb::cli

@@ -101,7 +101,8 @@ void look_at_peers(const control::peers_status& peers,
             sources.emplace(*source, *remote);
         }
         const auto node = std::ranges::find(nodes, path.node, &control::node_path_status::node);
-        const bool is_shut_out = node != nodes.end() && is_closed(*node);  // the status says why
+        const bool is_shut_out =
+            node != nodes.end() && text::is_closed(*node);  // the status says why
         if (!path.error.empty()) {
             advise(path.error);
         } else if (path.way == "ring") {
@@ -130,7 +131,7 @@ void look_at_firewall(const host_config& config, const daemon::firewall& firewal
     }
     if (input.status->peers) {
         std::vector<finding> found;
-        look_at_peers(*input.status->peers, node_paths(*input.status), firewall, found,
+        look_at_peers(*input.status->peers, text::node_paths(*input.status), firewall, found,
                       input.users.has_peers);
         // Where a default cannot work, the cluster is as well off as without it.
         for (auto& each : found) {
@@ -147,7 +148,7 @@ void look_at_firewall(const host_config& config, const daemon::firewall& firewal
 }
 
 dlm_facts find_dlm_facts(const corosync::corosync_conf& conf, const daemon::firewall& firewall) {
-    dlm_facts facts{read_dlm_protocols(conf.path)};
+    dlm_facts facts{status::read_dlm_protocols(conf.path)};
     if (!involves_sctp(facts.local)) {
         return facts;
     }
@@ -177,7 +178,7 @@ void look_at_files(const host_config& config, bool is_watch, setup_check_facts& 
         }
     }
     // The node that asks the watch compares this file with its own, which it has tested.
-    if (is_watch || daemon::has_host_list(config.root)) {
+    if (is_watch || config::has_host_list(config.root)) {
         return;
     }
     try {
@@ -215,7 +216,7 @@ void look_at_settings(const host_config& config, setup_check_facts& input) {
     const auto compare = [&, file = quorumd::settings_in(config.root)](config::program reader,
                                                                        const auto& status) {
         if (status) {
-            std::ranges::move(health::compare_with_daemon(file, reader, *status),
+            std::ranges::move(status::compare_with_daemon(file, reader, *status),
                               std::back_inserter(input.of_host));
             for (const auto& text : status->limitations.value_or(std::vector<std::string>())) {
                 input.of_host.push_back({finding::severity::note,
@@ -258,7 +259,7 @@ void look_at_key(const host_config& config, setup_check_facts& input) {
             add(error == errc::key_denied ? finding::severity::unknown : finding::severity::error,
                 fmt::format("{}: {}", ring.volume, error.message()));
         } else if (!keys->front()->is_listed()) {
-            add(finding::severity::advice, raw_key_text(key.file));
+            add(finding::severity::advice, volume::raw_key_text(key.file));
         }
     }
     std::error_code missing;
@@ -280,12 +281,12 @@ void look_at_key(const host_config& config, setup_check_facts& input) {
 
 void look_at_services(const host_config& config, setup_check_facts& input) {
     const auto found = std::back_inserter(input.of_host);
-    std::ranges::move(health::check_idle_keys(config), found);
+    std::ranges::move(pacemaker::check_idle_keys(config), found);
     if (input.status && input.status->paths && input.status->paths->services) {
         const auto& services = *input.status->paths->services;
-        std::ranges::move(health::service_notes(services), found);
+        std::ranges::move(pacemaker::service_notes(services), found);
         const bool needs_fencing = !services.rule.empty() && services.rule != "stay";
-        if (const auto off = health::check_stonith(needs_fencing ? stored_cib() : "")) {
+        if (const auto off = pacemaker::check_stonith(needs_fencing ? stored_cib() : "")) {
             input.of_host.push_back(*off);
         }
     }
@@ -300,7 +301,7 @@ void refuse_hanging(const host_config& config, const control::ring_daemon_status
                                            "repair the storage");
     };
     for (const auto& ring : status.rings) {
-        if (ring.io_pending_ms >= stall_ms_max && !ring.volume.starts_with("/dev/")) {
+        if (ring.io_pending_ms >= health::stall_ms_max && !ring.volume.starts_with("/dev/")) {
             refuse(ring.volume);
         }
     }
@@ -327,29 +328,29 @@ std::optional<corosync::corosync_conf> master_of(const std::string& conf_path) {
     return corosync::read_corosync_conf(corosync::proxmox_master_path);
 }
 
-qdevice_unit find_qdevice_unit() {
+health::qdevice_unit find_qdevice_unit() {
     for (const char* const folder : {"/etc", "/usr/local/lib", "/usr/lib", "/lib"}) {
         const auto text =
             content_of(fmt::format("{}/systemd/system/corosync-qdevice.service", folder));
         if (!text.empty()) {
-            return text.find("diskhb-quorumd") != std::string::npos ? qdevice_unit::shim
-                                                                    : qdevice_unit::real;
+            return text.find("diskhb-quorumd") != std::string::npos ? health::qdevice_unit::shim
+                                                                    : health::qdevice_unit::real;
         }
     }
-    return qdevice_unit::none;
+    return health::qdevice_unit::none;
 }
 
 setup_check_facts survey_node(const host_config& config, const std::string& socket, bool is_watch) {
     setup_check_facts input;
-    input.conf = daemon::read_node_file(config.corosync_conf);
+    input.conf = config::read_node_file(config.corosync_conf);
     input.ring_links = config.links();
     input.has_pcs = exists_anywhere({"/usr/sbin/pcs"});
     input.avoids_faulty_network = config.avoids_faulty_network();
-    input.has_shim = find_qdevice_unit() == qdevice_unit::shim;
+    input.has_shim = find_qdevice_unit() == health::qdevice_unit::shim;
     input.has_crmsh = exists_anywhere({"/usr/sbin/crm"});
     input.has_master = config.corosync_conf == corosync_path_default &&
                        exists_anywhere({corosync::proxmox_master_path});
-    auto answers = ask_here(config, input.conf, socket);
+    auto answers = status::ask_here(config, input.conf, socket);
     refuse_hanging(config, answers.cluster.daemon);
     input.status = std::move(answers.daemon.status);
     input.status_problem = answers.daemon.problem;
@@ -359,15 +360,15 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     look_at_files(config, is_watch, input);
     look_at_settings(config, input);
     look_at_key(config, input);
-    survey_start(config, is_watch, input);
+    status::survey_start(config, is_watch, input);
     if (daemon::is_in_maintenance()) {
         input.closed.emplace_back(std::string("the volumes were not checked: ") +
-                                  daemon::maintenance_text);
+                                  control::maintenance_text);
     } else {
         look_at_volumes(config.rings, "/sys", input);
     }
-    const auto firewall = daemon::read_firewall();
-    if (daemon::has_host_list(config.root)) {
+    const auto firewall = firewall::read_firewall();
+    if (config::has_host_list(config.root)) {
         look_at_firewall(config, firewall, input);
         return input;
     }
@@ -380,11 +381,12 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
     }
     look_at_services(config, input);
     if (!is_watch) {
-        check_relay(config, input.links.value_or(corosync::link_report()), input.of_host);
+        traffic::check_relay(config, input.links.value_or(corosync::link_report()), input.of_host);
     }
     if (!is_watch && !config.rings.empty()) {
-        std::ranges::move(manager_findings(survey_managers(config, input.conf, stored_cib())),
-                          std::back_inserter(input.of_host));
+        std::ranges::move(
+            status::manager_findings(status::survey_managers(config, input.conf, stored_cib())),
+            std::back_inserter(input.of_host));
     }
     look_at_firewall(config, firewall, input);
     auto dlm = find_dlm_facts(input.conf, firewall);
@@ -407,35 +409,36 @@ setup_check_facts survey_node(const host_config& config, const std::string& sock
 void add_warnings(const host_config& config, setup_check_facts& input) {
     auto& found = input.of_host;
     std::ranges::move(volume::survey_placements(config), std::back_inserter(found));
-    if (const auto pair = health::pair_warning(input.conf)) {
+    if (const auto pair = pacemaker::pair_warning(input.conf)) {
         found.push_back(*pair);
     }
-    if (!input.rules || !is_pacemaker_running()) {
+    if (!input.rules || !pacemaker::is_pacemaker_running()) {
         return;
     }
     const auto& rules = *input.rules;
     const auto cib = stored_cib();
-    if (const auto race = health::fence_race_warning(input.conf, rules, cib);
+    if (const auto race = pacemaker::fence_race_warning(input.conf, rules, cib);
         race && !input.has_master) {
         found.push_back(*race);
     }
-    const auto agents = agents_in(cib);
-    const bool closes = rules.services != ringd::service_rule::stay;
+    const auto agents = pacemaker::agents_in(cib);
+    const bool closes = rules.services != config::service_rule::stay;
     if (closes && !cib.empty() && agents.types.empty()) {
-        found.push_back(health::no_agents_warning(""));
+        found.push_back(pacemaker::no_agents_warning(""));
     }
-    if (!agents.types.empty() && !exists_anywhere({daemon::attributes_folder})) {
-        found.push_back(health::stopped_unit_warning());
+    if (!agents.types.empty() && !exists_anywhere({host::attributes_folder})) {
+        found.push_back(pacemaker::stopped_unit_warning());
     }
     if (agents.has_former_rules && closes) {
-        found.push_back(health::former_rules_warning(""));
+        found.push_back(pacemaker::former_rules_warning(""));
     }
 }
 
 void add_dlm_of_cluster(setup_check_facts& input) {
     auto& cluster = input.cluster;
-    cluster.dlm[cluster.local_node_id] = read_dlm_protocols(input.conf.path);  // root may read more
-    std::map<std::string, drill::dlm_protocols> nodes;
+    cluster.dlm[cluster.local_node_id] =
+        status::read_dlm_protocols(input.conf.path);  // root may read more
+    std::map<std::string, control::dlm_protocols> nodes;
     for (const auto& node : input.conf.nodes) {
         nodes[cluster.name(node.node_id)] = cluster.dlm[node.node_id];
     }

@@ -22,6 +22,6 @@ void add_dlm_of_cluster(setup_check_facts& input);
 // The file that another program copies over this corosync.conf. Throws setup_error.
 std::optional<corosync::corosync_conf> master_of(const std::string& conf_path);
 
-qdevice_unit find_qdevice_unit();
+health::qdevice_unit find_qdevice_unit();
 
 }  // namespace diskhb::cli

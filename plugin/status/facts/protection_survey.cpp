@@ -15,14 +15,15 @@
 #include "plugin/status/group/group_agent.hpp"
 #include "plugin/status/group/own_record.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 // During a fault, a name server may be lost too, and the status must not wait for it.
 constexpr std::chrono::seconds urgent_check_timeout{3};
 
-control::cluster_check_output check_in_child(const host_config& config, const std::string& socket,
-                                             bool is_watch, std::chrono::seconds timeout) {
+control::cluster_check_output check_in_child(const cli::host_config& config,
+                                             const std::string& socket, bool is_watch,
+                                             std::chrono::seconds timeout) {
     const auto done =
         daemon::run_one({{daemon::own_program(), "check", is_watch ? "--for-watch" : "--for-status",
                           "--json", "--config", config.path, "--socket", socket}},
@@ -37,12 +38,12 @@ control::cluster_check_output check_in_child(const host_config& config, const st
     return {cli::output_of(found), "", "", {}};
 }
 
-cluster_picture look_here(const host_config& config, const std::string& socket) {
+health::cluster_picture look_here(const cli::host_config& config, const std::string& socket) {
     return ask_here(config, corosync::read_corosync_conf(config.corosync_conf), socket).cluster;
 }
 
 // Call it right after ask_others(), while the clocks of their records hold.
-void add_story(cluster_picture& picture, const std::string& socket) {
+void add_story(health::cluster_picture& picture, const std::string& socket) {
     const auto now_ms = add_own_record(picture, socket);
     // Without Corosync, the picture has this node under the id 0.
     picture.records.back().node = picture.ring_node_id;
@@ -58,7 +59,8 @@ void add_story(cluster_picture& picture, const std::string& socket) {
 }
 
 // Unset if nothing is wrong now. The others are asked only if this node sees a fault.
-std::optional<cluster_state> present_fault(cluster_picture& picture, const host_config& config,
+std::optional<cluster_state> present_fault(health::cluster_picture& picture,
+                                           const cli::host_config& config,
                                            const std::string& socket, bool with_story) {
     if (!picture.silence && !judge_cluster(picture).has_fault()) {
         return std::nullopt;
@@ -81,9 +83,9 @@ std::vector<net::ip_address> own_addresses() {
     return all;
 }
 
-cluster_check check_hosts(const host_config& config, const std::string& socket) {
+cluster_check check_hosts(const cli::host_config& config, const std::string& socket) {
     using enum finding::severity;
-    const auto input = survey_node(config, socket);
+    const auto input = cli::survey_node(config, socket);
     auto state =
         judge_hosts(input.conf, ask_here(config, input.conf, socket).daemon, own_addresses());
     auto found = input.of_host;
@@ -106,7 +108,7 @@ cluster_check check_hosts(const host_config& config, const std::string& socket) 
             {error, "after a restart of diskhbd, no ring would carry the traffic between the hosts",
              "set peers = true under [[ring]]", "configuration"});
     }
-    if (!daemon::is_wanted_by("diskhbd", "multi-user.target")) {
+    if (!host::is_wanted_by("diskhbd", "multi-user.target")) {
         found.push_back({error, "diskhbd does not start at boot",
                          "run systemctl add-wants multi-user.target diskhbd", "configuration"});
     }
@@ -118,26 +120,27 @@ cluster_check check_hosts(const host_config& config, const std::string& socket) 
 
 }  // namespace
 
-cluster_check check_cluster(const host_config& config, const std::string& socket,
+cluster_check check_cluster(const cli::host_config& config, const std::string& socket,
                             bool with_others) {
-    if (daemon::has_host_list(config.root)) {
+    if (config::has_host_list(config.root)) {
         return check_hosts(config, socket);
     }
-    auto input = survey_node(config, socket);
-    add_warnings(config, input);
+    auto input = cli::survey_node(config, socket);
+    cli::add_warnings(config, input);
     auto& picture = input.cluster;
     if (with_others || input.users.has_dlm || input.users.dlm_uses_sctp) {
-        ask_others(picture, config, socket, with_others ? check_timeout : std::chrono::seconds(0));
-        add_dlm_of_cluster(input);
+        ask_others(picture, config, socket,
+                   with_others ? cli::check_timeout : std::chrono::seconds(0));
+        cli::add_dlm_of_cluster(input);
     }
     add_story(picture, socket);
-    picture.notes[picture.local_node_id].check = check_node(input);
+    picture.notes[picture.local_node_id].check = cli::check_node(input);
     return judge_all(picture, with_others);
 }
 
-cluster_state survey_protection(const host_config& config, const std::string& socket,
+cluster_state survey_protection(const cli::host_config& config, const std::string& socket,
                                 bool is_watch) {
-    if (daemon::has_host_list(config.root)) {
+    if (config::has_host_list(config.root)) {
         return check_hosts(config, socket).state;
     }
     auto picture = look_here(config, socket);
@@ -146,7 +149,7 @@ cluster_state survey_protection(const host_config& config, const std::string& so
     if (present && (present->level <= protection::planned || picture.silence)) {
         return std::move(*present);
     }
-    const auto timeout = present ? urgent_check_timeout : check_timeout;
+    const auto timeout = present ? urgent_check_timeout : cli::check_timeout;
     auto own = std::async(std::launch::async, check_in_child, std::cref(config), socket, is_watch,
                           timeout);
     ask_others(picture, config, socket, timeout);
@@ -184,4 +187,4 @@ finding finding_of(const setup_error& problem) {
         printable(problem.what()), "", "configuration"};
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

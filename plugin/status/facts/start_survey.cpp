@@ -16,14 +16,14 @@
 #include "plugin/quorum/keys/quorum_config.hpp"
 #include "plugin/volume/volume_check.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 // ocf:diskhb:copy can start that daemon instead of its unit.
 bool has_copy_agent() { return !entries_of("/run/resource-agents", "diskhb-copy-").empty(); }
 
 // Only root may read the authkey, but the watch can see its size.
-void look_at_authkey(setup_check_facts& input) {
+void look_at_authkey(cli::setup_check_facts& input) {
     constexpr std::uintmax_t bytes_least = 128;  // KNET_MIN_KEY_LEN
     const auto path = input.conf.find("totem.keyfile").value_or("/etc/corosync/authkey");
     std::error_code error;
@@ -38,7 +38,7 @@ void look_at_authkey(setup_check_facts& input) {
 
 // diskhb-copyd reads its target from the file only when it starts.
 void check_copy_target(const ringd::ring_config& ring, const std::string& cluster_name,
-                       const std::string& uuid, setup_check_facts& input) {
+                       const std::string& uuid, cli::setup_check_facts& input) {
     const auto& target = ring.roles.copy.target;
     const auto found = daemon::check_volume(
         target, {cluster_name, ring.engine.key, daemon::volume_access::write, true});
@@ -50,8 +50,8 @@ void check_copy_target(const ringd::ring_config& ring, const std::string& cluste
     }
 }
 
-void start_rings(const host_config& config, const daemon::host_questions& host,
-                 setup_check_facts& input) {
+void start_rings(const cli::host_config& config, const daemon::host_questions& host,
+                 cli::setup_check_facts& input) {
     const auto settings = ringd::config_in(config.root, config.path, host);
     const auto keys_text = [&](bool has_peers, std::uint16_t port) {
         return fmt::format("peers = {}, peer_port = {}{}", has_peers, port,
@@ -65,13 +65,14 @@ void start_rings(const host_config& config, const daemon::host_questions& host,
     kernel.limit_waiting(std::chrono::seconds(2), std::chrono::seconds(4));
     const auto present = ringd::host_addresses(kernel);
     input.rules = settings.paths.rules;
-    input.needed_ports = ports_between_nodes(settings, present);
+    input.needed_ports = cli::ports_between_nodes(settings, present);
     for (const auto& ring : settings.rings) {
         daemon::refuse_invisible(config.path, volume_paths(ring.roles));
         input.refusals.push_back(address_conflict(ring, present));
     }
     // That fault is known, and its volume may hang.
-    if (input.status && !faults_of(input.cluster).select({fault_kind::broken_ring}).empty()) {
+    if (input.status &&
+        !health::faults_of(input.cluster).select({health::fault_kind::broken_ring}).empty()) {
         return;
     }
     auto checked = ringd::check_volumes(settings, true);
@@ -87,14 +88,14 @@ void start_rings(const host_config& config, const daemon::host_questions& host,
 }
 
 // Tells `wanted` the volumes, which a [quorum] without that key takes from the rings.
-void start_quorum(const host_config& config, bool is_watch, health::layout& wanted,
-                  setup_check_facts& input) {
-    const auto facts = survey_quorum(config, !is_watch);
-    for (auto& each : check_quorum(facts)) {
+void start_quorum(const cli::host_config& config, bool is_watch, health::layout& wanted,
+                  cli::setup_check_facts& input) {
+    const auto facts = cli::survey_quorum(config, !is_watch);
+    for (auto& each : cli::check_quorum(facts)) {
         each.subject = "quorum";
         input.of_host.push_back(std::move(each));
     }
-    if (auto found = quorum_in_one_room(config)) {
+    if (auto found = cli::quorum_in_one_room(config)) {
         input.of_host.push_back(std::move(*found));
     }
     if (!facts.config.new_volumes.empty()) {
@@ -121,9 +122,9 @@ void start_quorum(const host_config& config, bool is_watch, health::layout& want
 std::set<std::string> units_at_boot(const std::set<std::string>& units) {
     std::set<std::string> found;
     for (const auto& unit : units) {
-        if (daemon::is_wanted_by(unit.c_str(), "corosync.service") ||
+        if (host::is_wanted_by(unit.c_str(), "corosync.service") ||
             (unit == "diskhb-copyd" &&
-             (daemon::is_wanted_by(unit.c_str(), "multi-user.target") || has_copy_agent()))) {
+             (host::is_wanted_by(unit.c_str(), "multi-user.target") || has_copy_agent()))) {
             found.insert(unit);
         }
     }
@@ -132,7 +133,7 @@ std::set<std::string> units_at_boot(const std::set<std::string>& units) {
 
 }  // namespace
 
-std::vector<std::string> refusals_of(const host_config& config,
+std::vector<std::string> refusals_of(const cli::host_config& config,
                                      const daemon::host_questions& host) {
     std::vector<std::string> refusals;
     const auto attempt = [&](bool is_configured, const auto& read) {
@@ -157,12 +158,12 @@ std::vector<std::string> refusals_of(const host_config& config,
     return refusals;
 }
 
-void survey_start(const host_config& config, bool is_watch, setup_check_facts& input) {
+void survey_start(const cli::host_config& config, bool is_watch, cli::setup_check_facts& input) {
     auto host = daemon::real_host();
     host.was_sealed = daemon::has_seal_record;
     host.corosync_conf = [&](const std::string&) { return input.conf; };
     // One finding is enough for a [quorum] without a device.
-    auto used = parse_host_config(config.text.value_or(""), config.path);
+    auto used = cli::parse_host_config(config.text.value_or(""), config.path);
     used.has_quorum &= input.conf.has_our_device();
     std::ranges::move(refusals_of(used, host), std::back_inserter(input.refusals));
     look_at_authkey(input);
@@ -198,4 +199,4 @@ void survey_start(const host_config& config, bool is_watch, setup_check_facts& i
     std::erase(input.refusals, "");
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -5,13 +5,14 @@
 #include "plugin/config/host_config.hpp"
 #include "plugin/status/findings/setup_check.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
 // Why diskhbd or diskhb-quorumd would not start with this file on this host; empty if both would.
 // May resolve host names.
-std::vector<std::string> refusals_of(const host_config& config, const daemon::host_questions& host);
+std::vector<std::string> refusals_of(const cli::host_config& config,
+                                     const daemon::host_questions& host);
 
 // Adds refusals, gaps and volumes to the answers of the running daemons in `input`.
-void survey_start(const host_config& config, bool is_watch, setup_check_facts& input);
+void survey_start(const cli::host_config& config, bool is_watch, cli::setup_check_facts& input);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

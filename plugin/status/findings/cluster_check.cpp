@@ -10,7 +10,7 @@
 #include "plugin/status/findings/settings_check.hpp"
 #include "plugin/text/text.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 finding decoded(const control::diagnostic_output& told) {
@@ -42,7 +42,7 @@ std::vector<finding> differences_of(const std::string& name,
                          "make them the same", "configuration"});
     }
     if (theirs.config_lines && own.config_lines) {
-        if (auto other = health::compare_with_node(name, *theirs.config_lines, *own.config_lines)) {
+        if (auto other = compare_with_node(name, *theirs.config_lines, *own.config_lines)) {
             found.push_back(std::move(*other));
         }
     }
@@ -76,7 +76,7 @@ class shared_findings {
             .nodes.push_back(node_id);
     }
 
-    std::vector<finding> named(const cluster_picture& picture) const {
+    std::vector<finding> named(const health::cluster_picture& picture) const {
         std::vector<finding> all;
         for (auto [key, found, nodes] : entries_) {
             const bool is_own = nodes.front() == picture.local_node_id;
@@ -100,9 +100,9 @@ class shared_findings {
 
 }  // namespace
 
-cluster_check judge_all(const cluster_picture& picture, bool with_others) {
+cluster_check judge_all(const health::cluster_picture& picture, bool with_others) {
     std::vector<std::uint32_t> nodes{picture.local_node_id};
-    for (const auto& [node_id, votes] : picture.votes.value_or(vote_count()).members) {
+    for (const auto& [node_id, votes] : picture.votes.value_or(control::vote_count()).members) {
         if (with_others && node_id != picture.local_node_id) {
             nodes.push_back(node_id);
         }
@@ -135,11 +135,11 @@ cluster_check judge_all(const cluster_picture& picture, bool with_others) {
              "start or upgrade diskhb-watch there", "configuration"});
     }
     check.state.add(lasting);
-    if (const auto off = std::ranges::find(lasting, health::fencing_subject, &finding::subject);
+    if (const auto off = std::ranges::find(lasting, pacemaker::fencing_subject, &finding::subject);
         off != lasting.end()) {
         check.state.fencing = off->line();
     }
-    finding_list all;
+    cli::finding_list all;
     all.add(check.state.findings);
     all.add(lasting);
     check.findings = all.take();
@@ -147,9 +147,12 @@ cluster_check judge_all(const cluster_picture& picture, bool with_others) {
 }
 
 control::cluster_check_output output_of(const cluster_check& check) {
-    control::cluster_check_output output{
-        output_of(check.findings), name_of(check.state.level),     check.state.reason,
-        check.state.rows,          check.own.corosync_conf_digest, check.own.volumes};
+    control::cluster_check_output output{cli::output_of(check.findings),
+                                         name_of(check.state.level),
+                                         check.state.reason,
+                                         check.state.rows,
+                                         check.own.corosync_conf_digest,
+                                         check.own.volumes};
     output.safe = check.is_fine();
     return output;
 }
@@ -159,10 +162,10 @@ std::string to_text(const cluster_check& check, bool with_notes) {
     std::erase_if(shown, [&](const finding& each) {
         return !with_notes && each.how_bad == finding::severity::note;
     });
-    if (check.is_fine() || !is_safe(shown)) {
-        return findings_text(shown, check.state.reason);
+    if (check.is_fine() || !cli::is_safe(shown)) {
+        return cli::findings_text(shown, check.state.reason);
     }
-    return findings_text(shown) + headline(check.state);
+    return cli::findings_text(shown) + headline(check.state);
 }
 
 std::pair<int, std::string> for_nagios(const cluster_check& check) {
@@ -188,4 +191,4 @@ std::pair<int, std::string> for_nagios(const cluster_check& check) {
     return {code, fmt::format("DISKHB {} - {}\n", words[static_cast<std::size_t>(code)], text)};
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

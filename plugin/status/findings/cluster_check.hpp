@@ -4,7 +4,7 @@
 
 #include "plugin/status/findings/protection.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
 struct cluster_check {
     cluster_state state;
@@ -15,7 +15,7 @@ struct cluster_check {
 };
 
 // The present, and the next reboot by the checks in the notes: of this node, or of all members.
-cluster_check judge_all(const cluster_picture& picture, bool with_others);
+cluster_check judge_all(const health::cluster_picture& picture, bool with_others);
 
 control::cluster_check_output output_of(const cluster_check& check);
 std::string to_text(const cluster_check& check, bool with_notes);
@@ -23,4 +23,4 @@ std::string to_text(const cluster_check& check, bool with_notes);
 // The exit code and the line of a monitoring plugin.
 std::pair<int, std::string> for_nagios(const cluster_check& check);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -14,7 +14,7 @@
 namespace diskhb::cli {
 namespace {
 
-using drill::dlm_protocol;
+using control::dlm_protocol;
 
 constexpr std::uint16_t dlm_port = 21064;
 constexpr const char* dlm_mismatch_text =
@@ -43,7 +43,7 @@ void check_sctp(const dlm_facts& facts, std::vector<finding>& found) {
 finding dlm_not_compared(const std::string& why) {
     return {finding::severity::note,
             fmt::format("check by hand that {} has the same protocol on all nodes: {}",
-                        dlm_conf_path, why)};
+                        control::dlm_conf_path, why)};
 }
 
 }  // namespace
@@ -57,14 +57,14 @@ std::vector<finding> check_dlm(const dlm_facts& facts) {
     if (runs_on_tcp || facts.local.configured == dlm_protocol::tcp) {
         found.push_back({finding::severity::advice,
                          fmt::format("{} {} protocol=sctp, but the running DLM uses {}; {}",
-                                     dlm_conf_path, runs_on_tcp ? "has" : "lacks",
+                                     control::dlm_conf_path, runs_on_tcp ? "has" : "lacks",
                                      runs_on_tcp ? "TCP" : "SCTP", dlm_mismatch_text)});
     }
     check_sctp(facts, found);
     return found;
 }
 
-finding compare_dlm(const std::map<std::string, drill::dlm_protocols>& nodes) {
+finding compare_dlm(const std::map<std::string, control::dlm_protocols>& nodes) {
     std::map<dlm_protocol, std::vector<std::string>> places;
     std::set<dlm_protocol> running;
     for (const auto& [name, node] : nodes) {

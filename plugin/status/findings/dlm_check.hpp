@@ -14,13 +14,13 @@
 
 namespace diskhb::cli {
 
-inline bool involves_sctp(const drill::dlm_protocols& node) {
-    return node.configured == drill::dlm_protocol::sctp ||
-           node.running == drill::dlm_protocol::sctp;
+inline bool involves_sctp(const control::dlm_protocols& node) {
+    return node.configured == control::dlm_protocol::sctp ||
+           node.running == control::dlm_protocol::sctp;
 }
 
 struct dlm_facts {
-    drill::dlm_protocols local;
+    control::dlm_protocols local;
     bool has_sctp = true;  // the module is loaded, or can be loaded
     daemon::firewall firewall{};
     std::vector<daemon::firewall_packet> ring_packets{};  // interface and addresses, for each ring
@@ -30,5 +30,5 @@ struct dlm_facts {
 std::vector<finding> check_dlm(const dlm_facts& facts);
 
 // `nodes`: all nodes of the cluster, by name. A pure function.
-finding compare_dlm(const std::map<std::string, drill::dlm_protocols>& nodes);
+finding compare_dlm(const std::map<std::string, control::dlm_protocols>& nodes);
 }  // namespace diskhb::cli

@@ -4,7 +4,7 @@
 #include "base/printable.hpp"
 #include "plugin/health/cluster_picture.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 finding host_fault(protection level, const std::string& text, const char* fix,
@@ -17,7 +17,9 @@ std::string problem_of_volume(const control::ring_status& ring) {
     if (ring.state != "running") {
         return ring.error.empty() ? ring.state : ring.error;
     }
-    return ring.io_pending_ms < stall_ms_max ? "" : ring.volume + " does not respond on this host";
+    return ring.io_pending_ms < health::stall_ms_max
+               ? ""
+               : ring.volume + " does not respond on this host";
 }
 
 void judge_own_address(const corosync::corosync_conf& hosts, std::uint32_t own_id,
@@ -94,7 +96,7 @@ const char* carried_fault(std::size_t hosts, const control::paths_status& paths)
 
 }  // namespace
 
-cluster_state judge_hosts(const corosync::corosync_conf& hosts, const ring_answer& daemon,
+cluster_state judge_hosts(const corosync::corosync_conf& hosts, const health::ring_answer& daemon,
                           const std::vector<net::ip_address>& addresses) {
     cluster_state state;
     if (!daemon.status) {
@@ -122,7 +124,7 @@ cluster_state judge_hosts(const corosync::corosync_conf& hosts, const ring_answe
             host_fault(protection::none, "no ring carries the traffic between the hosts",
                        "set peers = true under [[ring]], and restart diskhbd", "configuration"));
     }
-    for (const auto& problem : note_of(daemon, {}).problems) {
+    for (const auto& problem : health::note_of(daemon, {}).problems) {
         found.push_back(host_fault(protection::degraded, problem, "", "ring"));
     }
     for (const auto& host : hosts.nodes) {
@@ -141,4 +143,4 @@ cluster_state judge_hosts(const corosync::corosync_conf& hosts, const ring_answe
     return state;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -6,10 +6,10 @@
 #include "plugin/net/ip_address.hpp"
 #include "plugin/status/findings/protection.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
 // `addresses`: those of this host, if they are known.
-cluster_state judge_hosts(const corosync::corosync_conf& hosts, const ring_answer& daemon,
+cluster_state judge_hosts(const corosync::corosync_conf& hosts, const health::ring_answer& daemon,
                           const std::vector<net::ip_address>& addresses = {});
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -30,8 +30,8 @@ std::int64_t spare_votes(const maintenance_facts& facts) {
 
 std::string network_refusal(const maintenance_facts& facts) {
     auto cluster = facts.cluster;
-    add_own_sight(cluster, {facts.ring, ""}, facts.links, facts.ring_links);
-    if (auto need = ring_need(cluster, false); !need.empty()) {
+    health::add_own_sight(cluster, {facts.ring, ""}, facts.links, facts.ring_links);
+    if (auto need = health::ring_need(cluster, false); !need.empty()) {
         return need;
     }
     if (std::ranges::none_of(paths_in(facts), &corosync::node_path::on_network)) {
@@ -41,14 +41,14 @@ std::string network_refusal(const maintenance_facts& facts) {
     return {};
 }
 
-std::string missing_ring(const cluster_picture& node) {
-    const auto faults = faults_of(node);
-    if (const auto broken = faults.select({fault_kind::broken_ring}); !broken.empty()) {
+std::string missing_ring(const health::cluster_picture& node) {
+    const auto faults = health::faults_of(node);
+    if (const auto broken = faults.select({health::fault_kind::broken_ring}); !broken.empty()) {
         return broken.front().problem;
     }
     for (const auto& peer : node.own_view().others) {
         if (faults.lacks_spare(node.local_node_id, peer.node_id) &&
-            (!faults.has(fault_kind::unheard, node.local_node_id, peer.node_id) ||
+            (!faults.has(health::fault_kind::unheard, node.local_node_id, peer.node_id) ||
              std::ranges::count(node.in_maintenance, peer.node_id) == 0)) {
             return fmt::format("ring {} does not reach node {}",
                                node.own_view().rings.front().interface, peer.node_id);
@@ -97,7 +97,7 @@ std::string missing_protection(const maintenance_facts& facts) {
     }
     if (facts.ring) {
         for (const auto& ring : facts.ring->rings) {
-            auto what = missing_ring(own_picture(*facts.ring, facts.links, ring.interface));
+            auto what = missing_ring(health::own_picture(*facts.ring, facts.links, ring.interface));
             if (!what.empty()) {
                 return what;
             }

@@ -21,9 +21,9 @@ struct maintenance_facts {
     std::optional<control::quorum_daemon_status> quorum;
     std::vector<unsigned> ring_links;
     corosync::link_report links;
-    cluster_picture cluster;          // the names, and what the other nodes have told
-    std::optional<vote_count> votes;  // unset if diskhb.toml has no quorum device
-    std::string corosync_problem;     // if not empty, `links` and `votes` are not known
+    health::cluster_picture cluster;           // the names, and what the other nodes have told
+    std::optional<control::vote_count> votes;  // unset if diskhb.toml has no quorum device
+    std::string corosync_problem;              // if not empty, `links` and `votes` are not known
 };
 
 // Why this node cannot do without its volumes now, with the remedy; empty if it can.

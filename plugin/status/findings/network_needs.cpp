@@ -7,7 +7,7 @@
 
 #include "plugin/status/findings/network_needs.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 // `consequence` applies if no path of the device avoids Corosync's networks.
@@ -154,4 +154,4 @@ std::vector<network_need> needs_of(const network_users& users) {
     return needs;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

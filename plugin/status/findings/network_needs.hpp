@@ -8,7 +8,7 @@
 
 #include "plugin/command/findings.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
 // One path to an array, a file server or a fence device.
 struct network_target {
@@ -49,4 +49,4 @@ struct network_need {
 // A pure function.
 std::vector<network_need> needs_of(const network_users& users);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

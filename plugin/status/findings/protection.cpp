@@ -11,7 +11,7 @@
 #include "plugin/text/text.hpp"
 #include "plugin/volume/findings/seal_check.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 // The medians cover a quarter of an hour, and so hide a volume that has just become slow.
@@ -31,9 +31,9 @@ double slow_volume_ms_of(const control::ring_daemon_status& status) {
     return slowest_ms;
 }
 
-using node_way = fault_kind;
-constexpr node_way by_network = fault_kind::no_network;
-constexpr node_way by_ring = fault_kind::no_link;
+using node_way = health::fault_kind;
+constexpr node_way by_network = health::fault_kind::no_network;
+constexpr node_way by_ring = health::fault_kind::no_link;
 constexpr const char* not_known = "unknown";
 
 // How a node reaches the other members in one way.
@@ -44,15 +44,15 @@ bool is_broken(way_state state) { return state == way_state::lost || state == wa
 // Words the faults for a person: one finding for each cause.
 class cluster_judge {
   public:
-    explicit cluster_judge(const cluster_picture& picture)
+    explicit cluster_judge(const health::cluster_picture& picture)
         : picture_(picture),
-          faults_(faults_of(picture)),
+          faults_(health::faults_of(picture)),
           wants_ring_(!picture.wants_vote ||
                       std::ranges::any_of(picture.views, [](const auto& each) {
                           return !each.second.rings.empty();
                       })) {
         for (const auto& [node_id, name] : picture.names) {
-            if (!faults_.has(fault_kind::absent, node_id)) {
+            if (!faults_.has(health::fault_kind::absent, node_id)) {
                 members_.push_back(node_id);
             }
         }
@@ -106,7 +106,7 @@ class cluster_judge {
         tell_story();
         state_.add(std::move(concerns_));
         state_.local_node_id = picture_.local_node_id;
-        state_.unsealed = unsealed_rings(picture_.daemon);
+        state_.unsealed = volume::unsealed_rings(picture_.daemon);
         state_.forbids_stop = would_stop_cost_quorum();
         return std::move(state_);
     }
@@ -159,7 +159,7 @@ class cluster_judge {
         return found == picture_.views.end() ? nullptr : &found->second;
     }
     bool is_blind(std::uint32_t node_id) const {
-        return faults_.has(fault_kind::blind, node_id) ||
+        return faults_.has(health::fault_kind::blind, node_id) ||
                (view(node_id) != nullptr && view(node_id)->rings.empty());
     }
     bool is_heard(std::uint32_t node_id) const {
@@ -224,11 +224,13 @@ class cluster_judge {
         for (const auto& [node_id, votes] : members) {
             present += votes;
         }
-        return std::ranges::any_of(faults_.select({fault_kind::no_vote}), [&](const fault& each) {
-            return std::ranges::any_of(members, [&](const auto& other) {
-                return other.first != each.node && present - other.second < picture_.votes->needed;
-            });
-        });
+        return std::ranges::any_of(faults_.select({health::fault_kind::no_vote}),
+                                   [&](const health::fault& each) {
+                                       return std::ranges::any_of(members, [&](const auto& other) {
+                                           return other.first != each.node &&
+                                                  present - other.second < picture_.votes->needed;
+                                       });
+                                   });
     }
 
     // A daemon that stops says so on the volume.
@@ -257,14 +259,14 @@ class cluster_judge {
                                    "run the same diskhb setup again", "configuration"});
         }
         for (const auto& wait :
-             picture_.quorum ? quorum_waits(*picture_.quorum) : std::vector<finding>()) {
+             picture_.quorum ? quorumd::quorum_waits(*picture_.quorum) : std::vector<finding>()) {
             add(picture_.quorum->corosync.quorate ? protection::degraded : protection::none, wait);
         }
         if (picture_.silence) {
             own_level_ =
                 picture_.silence->how_bad == error ? protection::none : protection::unknown;
             add(own_level_, *picture_.silence);
-        } else if (faults_.has(fault_kind::no_quorum, picture_.local_node_id)) {
+        } else if (faults_.has(health::fault_kind::no_quorum, picture_.local_node_id)) {
             own_level_ = protection::none;
             add(own_level_, {error, picture_.name(picture_.local_node_id) + " has no quorum",
                              picture_.wants_vote ? "see /usr/share/doc/diskhb/quorum-disk.md"
@@ -320,7 +322,7 @@ class cluster_judge {
     }
 
     bool has_lost_ring() const {
-        return std::ranges::any_of(faults_.select({by_ring}), [&](const fault& each) {
+        return std::ranges::any_of(faults_.select({by_ring}), [&](const health::fault& each) {
             return is_member(each.node) && is_member(each.other);
         });
     }
@@ -329,9 +331,9 @@ class cluster_judge {
     void judge_links() {
         const auto is_explained = [&](std::uint32_t node_id) {
             return !is_member(node_id) || is_in_maintenance(node_id) ||
-                   faults_.has(fault_kind::broken_ring, node_id);
+                   faults_.has(health::fault_kind::broken_ring, node_id);
         };
-        for (const auto& each : faults_.select({fault_kind::lost_link})) {
+        for (const auto& each : faults_.select({health::fault_kind::lost_link})) {
             if (!is_explained(each.node) && !is_explained(each.other) &&
                 (each.node < each.other || !faults_.has(each.kind, each.other, each.node))) {
                 add(protection::degraded,
@@ -442,7 +444,7 @@ class cluster_judge {
         const bool is_waiting = picture_.quorum && picture_.quorum->succession &&
                                 !picture_.quorum->succession->waits_for.empty() &&
                                 !lacks_quorum_daemon(node_id);
-        if (faults_.has(fault_kind::no_vote, node_id) && !is_in_maintenance(node_id) &&
+        if (faults_.has(health::fault_kind::no_vote, node_id) && !is_in_maintenance(node_id) &&
             !is_waiting) {
             add(protection::degraded,
                 {error, row.name + " has no vote of the quorum disk",
@@ -485,7 +487,7 @@ class cluster_judge {
     // Nothing shows that the network is why a node is silent on both paths. When it returns, knet
     // needs some pings to find it, and diskhbd knows whether that takes too long.
     bool may_stand_still(std::uint32_t node_id, std::uint32_t missed_by) const {
-        const auto paths = node_paths(picture_.daemon);
+        const auto paths = text::node_paths(picture_.daemon);
         const bool is_here = node_id == picture_.local_node_id;
         const auto path = std::ranges::find(paths, is_here ? missed_by : node_id,
                                             &control::node_path_status::node);
@@ -602,8 +604,8 @@ class cluster_judge {
         }
     }
 
-    const cluster_picture& picture_;
-    const fault_list faults_;
+    const health::cluster_picture& picture_;
+    const health::fault_list faults_;
     const bool wants_ring_;  // a quorum disk alone is a set-up too
     std::vector<std::uint32_t> members_;
     std::vector<finding> concerns_;
@@ -615,7 +617,7 @@ class cluster_judge {
 
 }  // namespace
 
-cluster_state judge_cluster(const cluster_picture& picture) {
+cluster_state judge_cluster(const health::cluster_picture& picture) {
     return cluster_judge(picture).make();
 }
 
@@ -634,19 +636,21 @@ void cluster_state::add(std::vector<finding> more) {
 }
 
 std::string headline(const cluster_state& state) {
-    return in_colour(state.level == protection::full ? colour::good : colour::bad,
-                     name_of(state.level)) +
+    return cli::in_colour(state.level == protection::full ? cli::colour::good : cli::colour::bad,
+                          name_of(state.level)) +
            ": " + state.reason + "\n";
 }
 
 std::string to_text(const cluster_state& state) {
-    table rows({{"node", 0, true},
-                {"network", 0, true},
-                {"ring", 0, true},
-                {"volume", 0, true},
-                {"vote", 0, true}});
+    cli::table rows({{"node", 0, true},
+                     {"network", 0, true},
+                     {"ring", 0, true},
+                     {"volume", 0, true},
+                     {"vote", 0, true}});
     const auto cell = [](const std::string& word) {
-        return word == "ok" || word == "yes" || word == "-" ? word : in_colour(colour::bad, word);
+        return word == "ok" || word == "yes" || word == "-"
+                   ? word
+                   : cli::in_colour(cli::colour::bad, word);
     };
     for (const auto& row : state.rows) {
         rows.add({printable(row.name) + (row.node == state.local_node_id ? " (here)" : ""),
@@ -666,7 +670,7 @@ std::string to_text(const cluster_state& state) {
         text += "also: " + further[index] + "\n";
     }
     if (state.forbids_stop) {
-        text += in_colour(colour::bad, "stop no node") +
+        text += cli::in_colour(cli::colour::bad, "stop no node") +
                 ": those without the disk's vote would lose their quorum\n";
     }
     if (!state.fencing.empty()) {
@@ -680,4 +684,4 @@ std::string to_text(const cluster_state& state) {
     return text + (state.last_outage.empty() ? "" : "last outage: " + state.last_outage + "\n");
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

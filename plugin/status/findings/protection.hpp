@@ -5,7 +5,7 @@
 
 #include "plugin/health/cluster_picture.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
 struct cluster_state {
     protection level = protection::full;
@@ -26,7 +26,7 @@ struct cluster_state {
 };
 
 // The present.
-cluster_state judge_cluster(const cluster_picture& picture);
+cluster_state judge_cluster(const health::cluster_picture& picture);
 
 // The level and the reason, in one line.
 std::string headline(const cluster_state& state);
@@ -34,4 +34,4 @@ std::string headline(const cluster_state& state);
 // The headline, a row for each node, a few further findings, and the last outage.
 std::string to_text(const cluster_state& state);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -4,11 +4,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 // Unset for a gap that leaves the cluster protected, or that a fault or a refusal tells.
-std::optional<finding> finding_for(const health::gap& gap, const setup_check_facts& input) {
+std::optional<finding> finding_for(const health::gap& gap, const cli::setup_check_facts& input) {
     using enum health::gap_kind;
     constexpr auto error = finding::severity::error;
     const auto other_volumes = [&](const std::string& use, const char* fix) {
@@ -71,7 +71,7 @@ std::optional<finding> finding_for(const health::gap& gap, const setup_check_fac
     return std::nullopt;
 }
 
-void compare_corosync(const setup_check_facts& input, const values_in_force& running,
+void compare_corosync(const cli::setup_check_facts& input, const control::values_in_force& running,
                       std::vector<finding>& found) {
     const auto& conf = input.conf;
     const auto compare = [&](const std::string& key, const auto& in_file, const auto& in_force) {
@@ -108,7 +108,7 @@ void compare_corosync(const setup_check_facts& input, const values_in_force& run
     }
 }
 
-void check_shim(const setup_check_facts& input, std::vector<finding>& found) {
+void check_shim(const cli::setup_check_facts& input, std::vector<finding>& found) {
     using enum finding::severity;
     if (input.conf.has_our_device() && input.has_pcs && !input.has_shim) {
         // With both shells, pcs may be unused.
@@ -122,7 +122,7 @@ void check_shim(const setup_check_facts& input, std::vector<finding>& found) {
 
 }  // namespace
 
-std::vector<finding> check_reboot(const setup_check_facts& input) {
+std::vector<finding> check_reboot(const cli::setup_check_facts& input) {
     std::vector<finding> found;
     const auto add_gaps = [&](bool of_units) {
         for (const auto& gap : input.gaps.all) {
@@ -143,4 +143,4 @@ std::vector<finding> check_reboot(const setup_check_facts& input) {
     return found;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -4,8 +4,8 @@
 
 #include "plugin/status/findings/setup_check.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
-std::vector<finding> check_reboot(const setup_check_facts& input);
+std::vector<finding> check_reboot(const cli::setup_check_facts& input);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -7,7 +7,7 @@
 #include "plugin/config/cluster_config.hpp"
 #include "plugin/quorum/keys/quorum_config.hpp"
 
-namespace diskhb::health {
+namespace diskhb::status {
 namespace {
 
 using key_list = std::vector<std::string>;
@@ -99,4 +99,4 @@ std::optional<finding> compare_with_node(const std::string& name,
                    "configuration"};
 }
 
-}  // namespace diskhb::health
+}  // namespace diskhb::status

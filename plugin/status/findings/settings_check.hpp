@@ -10,7 +10,7 @@
 #include "plugin/config/settings.hpp"
 #include "plugin/control/finding.hpp"
 
-namespace diskhb::health {
+namespace diskhb::status {
 
 // Finds nothing for a status without settings.
 std::vector<finding> compare_with_daemon(const config::settings& file, config::program reader,
@@ -22,4 +22,4 @@ std::optional<finding> compare_with_node(const std::string& name,
                                          const std::vector<std::string>& theirs,
                                          const std::vector<std::string>& own);
 
-}  // namespace diskhb::health
+}  // namespace diskhb::status

@@ -33,7 +33,7 @@ class setup_checker {
 
     std::vector<finding> make() {
         found_.turn_to("configuration");
-        found_.add(check_reboot(input_));
+        found_.add(status::check_reboot(input_));
         check_watchdog();
         found_.add(input_.of_host);
         if (!input_.ring_links.empty()) {
@@ -46,7 +46,7 @@ class setup_checker {
         found_.turn_to("storage");
         check_volumes();
         check_unseen_volumes();
-        found_.add(input_.status ? unsealed_rings(*input_.status) : std::vector<finding>());
+        found_.add(input_.status ? volume::unsealed_rings(*input_.status) : std::vector<finding>());
         for (const auto& volume : input_.paths) {
             check_paths(volume);
             check_loop_device(volume);
@@ -55,7 +55,7 @@ class setup_checker {
         found_.turn_to("ring");
         check_scheduling();
         found_.turn_to("network");
-        for (const auto& each : needs_of(input_.users)) {
+        for (const auto& each : status::needs_of(input_.users)) {
             found_.add(each.found);
         }
         check_choice_of_paths();
@@ -128,8 +128,8 @@ class setup_checker {
     void check_watchdog() {
         const auto paths = input_.status ? input_.status->paths : std::nullopt;
         const bool has_ha_guests = paths && paths->services && paths->services->has_ha_guests;
-        const auto running = input_.in_force.value_or(values_in_force());
-        const auto found = health::check_watchdog(std::max(corosync::stop_ms_of(input_.conf.totem),
+        const auto running = input_.in_force.value_or(control::values_in_force());
+        const auto found = status::check_watchdog(std::max(corosync::stop_ms_of(input_.conf.totem),
                                                            running.token_ms + running.consensus_ms),
                                                   has_ha_guests);
         if (found && (has_ha_guests || input_.has_master)) {
@@ -230,7 +230,7 @@ class setup_checker {
     // A link tolerates a silence of its ping timeout minus one interval, because the last pong may
     // already be one interval old when the silence begins.
     void check_paths(const ring_volume_paths& volume) {
-        const auto* const worst = worst_of(volume.paths);
+        const auto* const worst = volume::worst_of(volume.paths);
         if (worst == nullptr) {
             add(severity::note, fmt::format("{}: path timeouts were not checked, because this host "
                                             "shows no iSCSI, FC or NVMe over Fabrics path to it; "
@@ -296,7 +296,8 @@ class setup_checker {
     // The kernel's workers for a loop device are ordinary threads, whatever priority diskhbd has.
     // Only a note: another service, such as a storage of Proxmox, may log in to the same target.
     void check_login(const ring_volume_paths& volume) {
-        if (std::ranges::count(volume.paths, std::string("iSCSI"), &path_silence::transport) != 0) {
+        if (std::ranges::count(volume.paths, std::string("iSCSI"),
+                               &volume::path_silence::transport) != 0) {
             add(severity::note,
                 fmt::format("{}: the iSCSI login at boot was not checked; it needs node.startup = "
                             "automatic for this target",
@@ -357,7 +358,7 @@ class setup_checker {
             }
         }
         if (!paths.avoid_faulty_network) {
-            found_.add(health::faulty_network_warning());
+            found_.add(pacemaker::faulty_network_warning());
         }
         check_former_timeouts(paths.avoid_faulty_network);
     }
@@ -383,10 +384,10 @@ class setup_checker {
 
 }  // namespace
 
-cluster_picture picture_of(const setup_check_facts& input) {
+health::cluster_picture picture_of(const setup_check_facts& input) {
     auto picture = input.cluster;
-    add_own_sight(picture, {input.status, input.status_problem, input.status_absence},
-                  input.links.value_or(corosync::link_report()), input.ring_links);
+    health::add_own_sight(picture, {input.status, input.status_problem, input.status_absence},
+                          input.links.value_or(corosync::link_report()), input.ring_links);
     return picture;
 }
 
@@ -428,7 +429,7 @@ control::cluster_check_output check_node(const setup_check_facts& input) {
 
 std::vector<finding> check_setup(const setup_check_facts& input) {
     finding_list all;
-    all.add(judge_cluster(picture_of(input)).findings);
+    all.add(status::judge_cluster(picture_of(input)).findings);
     all.add(setup_checker(input).make());
     return all.take();
 }

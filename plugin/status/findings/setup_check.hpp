@@ -25,26 +25,26 @@ namespace diskhb::cli {
 struct ring_volume_paths {
     std::string volume;
     unsigned link = 0;
-    std::vector<path_silence> paths;
+    std::vector<volume::path_silence> paths;
     bool is_loop = false;  // a loop device
 };
 
 struct setup_check_facts {
     corosync::corosync_conf conf;  // with cipher and hash of the running Corosync
     corosync::totem_values totem_in_file;
-    std::optional<values_in_force> in_force;
+    std::optional<control::values_in_force> in_force;
     std::vector<unsigned> ring_links;    // from diskhb.toml
     std::vector<std::string> read_only;  // volumes without write access: path and reason
     std::vector<std::string> unseen;     // volumes that could not be examined: path and reason
     std::vector<std::string> closed;     // volumes that the daemons cannot open: path and reason
     std::vector<ring_volume_paths> paths;
-    network_users users;
+    status::network_users users;
     std::vector<finding> of_host;  // of the files, the firewall, the quorum disk and the last drill
     std::optional<control::ring_daemon_status> status;  // nullopt if diskhbd is not responding
     std::string status_problem;                         // why diskhbd is not responding
-    absence status_absence = absence::stopped;
+    control::absence status_absence = control::absence::stopped;
     std::optional<corosync::link_report> links;  // nullopt if Corosync is not responding
-    cluster_picture cluster;                     // what Corosync and the other nodes have told
+    health::cluster_picture cluster;             // what Corosync and the other nodes have told
     std::uint64_t poll_idle_us = 10000;          // the receivers' idle polling interval
     bool has_pcs = false;
     bool has_crmsh = false;
@@ -59,11 +59,11 @@ struct setup_check_facts {
     std::optional<std::string> keys_with_defaults;
     std::optional<std::vector<std::string>> config_lines;
     // By diskhb.toml; unset or empty if diskhbd would refuse it.
-    std::optional<ringd::path_rules> rules;
+    std::optional<config::path_rules> rules;
     std::vector<needed_port> needed_ports;
 };
 
-cluster_picture picture_of(const setup_check_facts& input);
+health::cluster_picture picture_of(const setup_check_facts& input);
 
 // The networks whose timers are so slow that every drill is refused.
 std::vector<finding> slow_links(const corosync::corosync_conf& conf,

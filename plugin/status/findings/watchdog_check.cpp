@@ -5,7 +5,7 @@
 
 #include "plugin/corosync/conf/timer_advice.hpp"
 
-namespace diskhb::health {
+namespace diskhb::status {
 
 std::optional<finding> check_watchdog(std::uint64_t stop_ms, bool has_ha_guests) {
     if (stop_ms <= corosync::proxmox_stop_ms_max) {
@@ -22,4 +22,4 @@ std::optional<finding> check_watchdog(std::uint64_t stop_ms, bool has_ha_guests)
         "configuration"};
 }
 
-}  // namespace diskhb::health
+}  // namespace diskhb::status

@@ -7,9 +7,9 @@
 
 #include "plugin/control/finding.hpp"
 
-namespace diskhb::health {
+namespace diskhb::status {
 
 // `stop_ms` is token + consensus. Only HA guests arm the watchdog; without them, this is a note.
 std::optional<finding> check_watchdog(std::uint64_t stop_ms, bool has_ha_guests);
 
-}  // namespace diskhb::health
+}  // namespace diskhb::status

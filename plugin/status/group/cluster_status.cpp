@@ -31,7 +31,7 @@ constexpr std::chrono::milliseconds stall_suspected{600};
 class question {
   public:
     question(const host_config& config, const std::string& socket, std::chrono::seconds for_checks,
-             const watch::record_span& span)
+             const history::record_span& span)
         : socket_(socket),
           span_(span),
           for_checks_(for_checks),
@@ -40,7 +40,7 @@ class question {
         picture_.cluster_name = session_.conf().totem.cluster_name;
     }
 
-    cluster_picture ask() {
+    health::cluster_picture ask() {
         session_.run();
         if (token_ == 0 && silent_ != 0) {
             throw setup_error(exit_no_daemon,
@@ -111,7 +111,7 @@ class question {
         const auto paths = status.peers.value_or(control::peers_status()).paths;
         for (const std::uint32_t node_id : session_.state().members) {
             const auto is = [&](bool is_silent) {
-                return any_ring_shows(status, node_id, [&](const auto&, const auto& entry) {
+                return health::any_ring_shows(status, node_id, [&](const auto&, const auto& entry) {
                     return (entry.state == "silent") == is_silent;
                 });
             };
@@ -139,8 +139,8 @@ class question {
                 std::random_device source;
                 token_ = (std::uint64_t{source()} << 32) | (source() << 2) | 2;  // even: no pings
                 since_ = steady::now();
-                const auto request = first_record_request(token_, span_);
-                records_ = record_collector(request);
+                const auto request = status::first_record_request(token_, span_);
+                records_ = status::record_collector(request);
                 session_.agent().send(request);
                 session_.agent().send(drill::view_request{token_});
                 if (with_checks_) {
@@ -170,11 +170,11 @@ class question {
     }
 
     const std::string socket_;
-    const watch::record_span span_;
-    record_collector records_{drill::record_request()};
+    const history::record_span span_;
+    status::record_collector records_{drill::record_request()};
     const std::chrono::seconds for_checks_;
     const bool with_checks_;
-    cluster_picture picture_;
+    health::cluster_picture picture_;
     cluster_session session_;
     std::set<corosync::group_member> answered_;
     steady::time_point since_ = steady::now();
@@ -185,7 +185,7 @@ class question {
 
 // Returns "all" if `reached` contains every node other than `node_id`; otherwise lists the missing
 // nodes, for example "not n2 n3".
-std::string others_text(const cluster_picture& picture, std::uint32_t node_id,
+std::string others_text(const health::cluster_picture& picture, std::uint32_t node_id,
                         const std::vector<std::uint32_t>& reached) {
     std::vector<std::string> missing;
     for (const auto& [other, name] : picture.names) {
@@ -216,7 +216,7 @@ bool knows_heard(const drill::view& view) {
     return std::ranges::any_of(view.rings, &drill::ring_view::works);
 }
 
-std::string view_text(const cluster_picture& picture, std::uint32_t node_id,
+std::string view_text(const health::cluster_picture& picture, std::uint32_t node_id,
                       const drill::view& view) {
     const auto others = [&](bool is_known, const std::vector<std::uint32_t>& nodes) {
         return is_known ? others_text(picture, node_id, nodes)
@@ -263,12 +263,13 @@ control::cluster_view view_output(const drill::view& view, std::uint32_t node_id
 
 }  // namespace
 
-cluster_picture ask_cluster(const host_config& config, const std::string& socket,
-                            std::chrono::seconds for_checks, const watch::record_span& span) {
+health::cluster_picture ask_cluster(const host_config& config, const std::string& socket,
+                                    std::chrono::seconds for_checks,
+                                    const history::record_span& span) {
     return question(config, socket, for_checks, span).ask();
 }
 
-std::string cluster_text(const cluster_picture& picture) {
+std::string cluster_text(const health::cluster_picture& picture) {
     std::string text =
         fmt::format("cluster {}, as each node sees it\n", printable(picture.cluster_name));
     for (const auto& [node_id, name] : picture.names) {
@@ -285,7 +286,7 @@ std::string cluster_text(const cluster_picture& picture) {
     return text;
 }
 
-control::cluster_output output_of(const cluster_picture& picture) {
+control::cluster_output output_of(const health::cluster_picture& picture) {
     control::cluster_output output;
     output.cluster_name = picture.cluster_name;
     output.node = picture.local_node_id;

@@ -17,12 +17,12 @@ namespace diskhb::cli {
 // Queries all nodes, which takes a few seconds at most. Throws setup_error: exit_no_daemon if the
 // local Corosync is not responding, exit_permission, exit_config. The records are those of the
 // other nodes (see own_record.hpp); with an age in `span`, they may take up to 20 s.
-cluster_picture ask_cluster(const host_config& config, const std::string& socket,
-                            std::chrono::seconds for_checks = {},  // 0: none are asked for
-                            const watch::record_span& span = {});
+health::cluster_picture ask_cluster(const host_config& config, const std::string& socket,
+                                    std::chrono::seconds for_checks = {},  // 0: none are asked for
+                                    const history::record_span& span = {});
 
 // Pure functions.
-std::string cluster_text(const cluster_picture& picture);
-control::cluster_output output_of(const cluster_picture& picture);
+std::string cluster_text(const health::cluster_picture& picture);
+control::cluster_output output_of(const health::cluster_picture& picture);
 
 }  // namespace diskhb::cli

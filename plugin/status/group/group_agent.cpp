@@ -91,12 +91,12 @@ void group_agent::answer(std::uint64_t token) {
                 const auto status =
                     read_status<control::ring_daemon_status>(control::parse_json(reply));
                 drills_.on_peers(status.peers);
-                const ring_answer own{
+                const health::ring_answer own{
                     status.rings.empty() ? std::nullopt : std::optional(status),
                     daemon::is_in_maintenance()
                         ? "the node is in maintenance"
                         : "diskhbd is not responding" + (problem.empty() ? "" : ": " + problem)};
-                send(message_of(note_of(own, links_)));
+                send(message_of(health::note_of(own, links_)));
                 measure_and_send(
                     std::make_shared<drill::view>(with_lags(make_view(token, own), status)));
             }
@@ -109,7 +109,7 @@ void group_agent::tell_record(const corosync::group_member& asker,
     const auto own_id = options_.state->local_node_id;
     if (handlers_.record && asker.node_id != own_id &&
         (request.node_id == 0 || request.node_id == own_id)) {
-        send(page_of(handlers_.record(span_of(request)), request));
+        send(status::page_of(handlers_.record(status::span_of(request)), request));
     }
 }
 
@@ -137,7 +137,7 @@ void group_agent::measure_and_send(std::shared_ptr<drill::view> seen) {
     const std::shared_ptr<drill::view> complete(
         seen.get(), [this, seen, alive = std::weak_ptr<int>(alive_)](const drill::view*) {
             if (!alive.expired()) {
-                send(drill::dlm_view{read_dlm_protocols(options_.conf.path)});
+                send(drill::dlm_view{status::read_dlm_protocols(options_.conf.path)});
                 send(*seen);
             }
         });
@@ -161,9 +161,9 @@ void group_agent::measure_and_send(std::shared_ptr<drill::view> seen) {
     }
 }
 
-drill::view group_agent::make_view(std::uint64_t token, const ring_answer& own) const {
+drill::view group_agent::make_view(std::uint64_t token, const health::ring_answer& own) const {
     const auto& state = *options_.state;
-    auto seen = view_of(own, links_, options_.ring_links);
+    auto seen = health::view_of(own, links_, options_.ring_links);
     seen.token = token;
     seen.corosync = state.corosync;
     seen.runs_on = state.runs_on;

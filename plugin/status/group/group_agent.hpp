@@ -37,7 +37,7 @@ class group_agent {
                            watch::steady_time delivered)>
             on_message;
         // Returns this node's record, for another node that asks.
-        std::function<control::node_record(const watch::record_span&)> record;
+        std::function<control::node_record(const history::record_span&)> record;
     };
 
     group_agent(boost::asio::io_context& loop, options how, handlers call);
@@ -57,7 +57,7 @@ class group_agent {
   private:
     void answer(std::uint64_t token);
     void measure_and_send(std::shared_ptr<drill::view> seen);
-    drill::view make_view(std::uint64_t token, const ring_answer& own) const;
+    drill::view make_view(std::uint64_t token, const health::ring_answer& own) const;
     void check();
     void tell_record(const corosync::group_member& asker, const drill::record_request& request);
 

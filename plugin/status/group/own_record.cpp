@@ -10,7 +10,7 @@
 #include "plugin/history/record_file.hpp"
 #include "plugin/status/group/record_exchange.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 constexpr std::chrono::milliseconds own_record_timeout{700};
@@ -25,17 +25,18 @@ std::optional<control::node_record> ask_for_record(const std::string& socket,
     }
 }
 
-control::node_record record_in_file(const watch::record_span& span) {
-    auto loading = in_background("dhb-history", [] { return load_record(state_folder); });
-    saved_record saved;
+control::node_record record_in_file(const history::record_span& span) {
+    auto loading =
+        host::in_background("dhb-history", [] { return history::load_record(host::state_folder); });
+    history::saved_record saved;
     if (loading.wait_for(own_record_timeout) == std::future_status::ready) {
         saved = loading.get();
     } else {
-        saved.problem = fmt::format("the disk of {} is not responding", state_folder);
+        saved.problem = fmt::format("the disk of {} is not responding", host::state_folder);
     }
-    watch::episode_book book(this_boot());
-    book.restore(std::move(saved.record), unix_time_ms());
-    auto record = record_of(book, span, unix_time_ms());
+    history::episode_book book(history::this_boot());
+    book.restore(std::move(saved.record), history::unix_time_ms());
+    auto record = record_of(book, span, history::unix_time_ms());
     if (!saved.problem.empty()) {
         record.problems.push_back(saved.problem);
     }
@@ -48,7 +49,7 @@ std::string watch_socket(const std::string& socket) {
     return std::filesystem::path(socket).replace_filename("diskhb-watch.sock");
 }
 
-control::node_record own_record(const std::string& socket, const watch::record_span& span) {
+control::node_record own_record(const std::string& socket, const history::record_span& span) {
     control::json request{{"verb", "record"}};
     control::add_member(request, "age_ms", span.age_ms);
     auto record = ask_for_record(watch_socket(socket), request);
@@ -66,14 +67,14 @@ control::node_record own_record(const std::string& socket, const watch::record_s
         record->episodes.insert(record->episodes.end(), told->episodes.begin(),
                                 told->episodes.end());
     }
-    record->now_ms = unix_time_ms();
-    record->episodes = watch::episodes_in(span, record->episodes, record->now_ms);
+    record->now_ms = history::unix_time_ms();
+    record->episodes = history::episodes_in(span, record->episodes, record->now_ms);
     return std::move(*record);
 }
 
-std::int64_t add_own_record(cluster_picture& picture, const std::string& socket,
-                            watch::record_span span) {
-    const auto before_ms = unix_time_ms();
+std::int64_t add_own_record(health::cluster_picture& picture, const std::string& socket,
+                            history::record_span span) {
+    const auto before_ms = history::unix_time_ms();
     auto own = own_record(socket, span);
     own.node = picture.local_node_id;
     for (auto& other : picture.records) {
@@ -82,9 +83,9 @@ std::int64_t add_own_record(cluster_picture& picture, const std::string& socket,
     return picture.records.emplace_back(std::move(own)).now_ms;
 }
 
-control::node_record record_of(const watch::episode_book& book, const watch::record_span& span,
+control::node_record record_of(const history::episode_book& book, const history::record_span& span,
                                std::int64_t now_ms) {
-    control::node_record record{0, now_ms, watch::episodes_in(span, book.episodes(), now_ms)};
+    control::node_record record{0, now_ms, history::episodes_in(span, book.episodes(), now_ms)};
     const auto dropped_ms = book.record().dropped_until_ms;
     if (dropped_ms != 0 && span.age_ms && now_ms - dropped_ms <= *span.age_ms) {
         record.problems.push_back(fmt::format(
@@ -95,4 +96,4 @@ control::node_record record_of(const watch::episode_book& book, const watch::rec
     return record;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -8,9 +8,9 @@
 #include "plugin/daemon/json_message.hpp"
 #include "plugin/history/record_file.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
-drill::record_request first_record_request(std::uint64_t token, const watch::record_span& span) {
+drill::record_request first_record_request(std::uint64_t token, const history::record_span& span) {
     drill::record_request request;
     request.token = token;
     request.age_ms = span.age_ms.value_or(0);
@@ -18,7 +18,7 @@ drill::record_request first_record_request(std::uint64_t token, const watch::rec
     return request;
 }
 
-watch::record_span span_of(const drill::record_request& request) {
+history::record_span span_of(const drill::record_request& request) {
     return {request.is_latest ? std::nullopt : std::optional(request.age_ms)};
 }
 
@@ -33,7 +33,7 @@ drill::record_page page_of(const control::node_record& record,
             std::tie(each.began_ms, each.id) >= std::tie(request.before_ms, request.before_id)) {
             continue;
         }
-        auto element = compact_json(each);
+        auto element = history::compact_json(each);
         bytes += control::json_text(element).size();
         if (bytes > record_page_bytes) {
             page.has_more = true;
@@ -54,10 +54,10 @@ std::optional<control::node_record> read_node_record(const control::json& value)
     if (!control::read_json(value, record) || !value.contains("episodes")) {
         return std::nullopt;
     }
-    record.now_ms = watch::sound_time(record.now_ms);
+    record.now_ms = history::sound_time(record.now_ms);
     std::erase_if(record.episodes, [](const auto& each) { return each.id.empty(); });
     for (auto& each : record.episodes) {
-        each = watch::sound_episode(std::move(each));
+        each = history::sound_episode(std::move(each));
     }
     record.problems.resize(std::min(record.problems.size(), problems_max));
     for (auto& each : record.problems) {
@@ -81,7 +81,7 @@ void record_collector::take(const corosync::group_member& from, const drill::rec
         asked_.reset();
         auto& episodes = known->second.record.episodes;
         episodes.insert(episodes.end(), told->episodes.begin(), told->episodes.end());
-        known->second.has_more = has_more && episodes.size() < 2 * watch::episodes_max;
+        known->second.has_more = has_more && episodes.size() < 2 * history::episodes_max;
     }
 }
 
@@ -124,4 +124,4 @@ std::vector<control::node_record> record_collector::records(watch::steady_time n
     return all;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

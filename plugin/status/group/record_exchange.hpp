@@ -9,12 +9,12 @@
 #include "plugin/health/group_message.hpp"
 #include "plugin/history/episode_book.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
 inline constexpr std::size_t record_page_bytes = 16 << 10;
 
-drill::record_request first_record_request(std::uint64_t token, const watch::record_span& span);
-watch::record_span span_of(const drill::record_request& request);
+drill::record_request first_record_request(std::uint64_t token, const history::record_span& span);
+history::record_span span_of(const drill::record_request& request);
 // `record` has the episodes of the request's span, the newest first.
 drill::record_page page_of(const control::node_record& record,
                            const drill::record_request& request);
@@ -48,4 +48,4 @@ class record_collector {
     std::optional<corosync::group_member> asked_;
 };
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

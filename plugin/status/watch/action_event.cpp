@@ -5,7 +5,7 @@
 
 #include "plugin/history/words.hpp"
 
-namespace diskhb::watch {
+namespace diskhb::status {
 namespace {
 
 // `over`: what has happened if the action has ended in the usual way.
@@ -25,14 +25,16 @@ std::string end_text(const std::string& action, control::episode_end end, std::s
 
 }  // namespace
 
-interconnect_event event_of(const action_news& news, const node_names& names) {
-    using enum interconnect_event_kind;
-    const auto who = name_of_node(news.episode.node, names);
-    interconnect_event event{started, {news.episode.node}};
+watch::interconnect_event event_of(const history::action_news& news,
+                                   const watch::node_names& names) {
+    using enum watch::interconnect_event_kind;
+    const auto who = watch::name_of_node(news.episode.node, names);
+    watch::interconnect_event event{started, {news.episode.node}};
     event.reason = boost::describe::enum_to_string(news.episode.reason, "unknown");
     event.result = news.end ? boost::describe::enum_to_string(*news.end, "unknown") : "";
-    const auto tell = [&](interconnect_event_kind begin, const std::string& begins,
-                          interconnect_event_kind end, const char* action, std::string over) {
+    const auto tell = [&](watch::interconnect_event_kind begin, const std::string& begins,
+                          watch::interconnect_event_kind end, const char* action,
+                          std::string over) {
         event.kind = news.end ? end : begin;
         event.cause = news.end
                           ? end_text(action + who, *news.end, std::move(over))
@@ -51,4 +53,4 @@ interconnect_event event_of(const action_news& news, const node_names& names) {
     return event;
 }
 
-}  // namespace diskhb::watch
+}  // namespace diskhb::status

@@ -5,8 +5,9 @@
 #include "plugin/history/episode_book.hpp"
 #include "plugin/history/event_text.hpp"
 
-namespace diskhb::watch {
+namespace diskhb::status {
 
-interconnect_event event_of(const action_news& news, const node_names& names);
+watch::interconnect_event event_of(const history::action_news& news,
+                                   const watch::node_names& names);
 
-}  // namespace diskhb::watch
+}  // namespace diskhb::status

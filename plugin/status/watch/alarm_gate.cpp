@@ -3,10 +3,10 @@
 
 #include <utility>
 
-namespace diskhb::watch {
+namespace diskhb::status {
 
-std::optional<interconnect_event> alarm_gate::take(interconnect_event event) {
-    using enum interconnect_event_kind;
+std::optional<watch::interconnect_event> alarm_gate::take(watch::interconnect_event event) {
+    using enum watch::interconnect_event_kind;
     auto& ids = event.node_ids;
     if (event.kind == network_back || event.kind == ring_back) {
         node_set& untold = event.kind == network_back ? network_lost_ : ring_lost_;
@@ -27,42 +27,43 @@ std::optional<interconnect_event> alarm_gate::take(interconnect_event event) {
     return std::nullopt;
 }
 
-bool alarm_gate::is_waiting(const interconnect_state& state) {
+bool alarm_gate::is_waiting(const watch::interconnect_state& state) {
     const auto has_left = [&](std::uint32_t node_id) {
         return std::ranges::count(state.members, node_id) == 0;
     };
     std::erase_if(network_lost_, has_left);
     std::erase_if(ring_lost_, has_left);
     std::erase_if(on_ring_, [&](std::uint32_t node_id) {
-        const auto node = std::ranges::find(state.others, node_id, &node_view::node_id);
+        const auto node = std::ranges::find(state.others, node_id, &watch::node_view::node_id);
         return has_left(node_id) || node == state.others.end() || node->on_network ||
                !node->on_ring;
     });
-    is_cut_off_ = is_cut_off_ && state.runs_on == carrier::nothing && state.members.size() > 1;
+    is_cut_off_ =
+        is_cut_off_ && state.runs_on == watch::carrier::nothing && state.members.size() > 1;
     return is_cut_off_ || !network_lost_.empty() || !ring_lost_.empty() || !on_ring_.empty();
 }
 
-std::vector<interconnect_event> alarm_gate::release(const interconnect_state& state,
-                                                    const proof_map& proofs) {
-    using enum interconnect_event_kind;
+std::vector<watch::interconnect_event> alarm_gate::release(const watch::interconnect_state& state,
+                                                           const proof_map& proofs) {
+    using enum watch::interconnect_event_kind;
     const auto proof_of = [&](std::uint32_t node_id) {
         const auto found = proofs.find(node_id);
-        return found == proofs.end() ? proven_loss() : found->second;
+        return found == proofs.end() ? history::proven_loss() : found->second;
     };
-    std::vector<interconnect_event> events;
-    const auto let_pass = [&](interconnect_event_kind kind, node_set& held,
-                              bool proven_loss::*path) {
-        interconnect_event event{kind, {}};
+    std::vector<watch::interconnect_event> events;
+    const auto let_pass = [&](watch::interconnect_event_kind kind, node_set& held,
+                              bool history::proven_loss::*path) {
+        watch::interconnect_event event{kind, {}};
         std::ranges::copy_if(held, std::back_inserter(event.node_ids),
                              [&](std::uint32_t node_id) { return proof_of(node_id).*path; });
         if (std::erase_if(held, [&](auto node_id) { return proof_of(node_id).*path; }) != 0) {
             events.push_back(std::move(event));
         }
     };
-    let_pass(network_lost, network_lost_, &proven_loss::network);
-    let_pass(ring_lost, ring_lost_, &proven_loss::ring);
-    let_pass(on_ring, on_ring_, &proven_loss::network);
-    const bool misses_any = std::ranges::any_of(state.others, [&](const node_view& node) {
+    let_pass(network_lost, network_lost_, &history::proven_loss::network);
+    let_pass(ring_lost, ring_lost_, &history::proven_loss::ring);
+    let_pass(on_ring, on_ring_, &history::proven_loss::network);
+    const bool misses_any = std::ranges::any_of(state.others, [&](const watch::node_view& node) {
         return node.is_member && proof_of(node.node_id).network;
     });
     if (misses_any && std::exchange(is_cut_off_, false)) {
@@ -71,4 +72,4 @@ std::vector<interconnect_event> alarm_gate::release(const interconnect_state& st
     return events;
 }
 
-}  // namespace diskhb::watch
+}  // namespace diskhb::status

@@ -9,19 +9,19 @@
 #include "plugin/history/interconnect.hpp"
 #include "plugin/history/proven_loss.hpp"
 
-namespace diskhb::watch {
+namespace diskhb::status {
 
 class alarm_gate {
   public:
     // A node that is missing has the defaults.
-    using proof_map = std::map<std::uint32_t, proven_loss>;
+    using proof_map = std::map<std::uint32_t, history::proven_loss>;
 
     // Returns what may be reported of this event at once.
-    std::optional<interconnect_event> take(interconnect_event event);
+    std::optional<watch::interconnect_event> take(watch::interconnect_event event);
     // Drops what `state` has made obsolete, and says whether anything still needs a proof.
-    bool is_waiting(const interconnect_state& state);
-    std::vector<interconnect_event> release(const interconnect_state& state,
-                                            const proof_map& proofs);
+    bool is_waiting(const watch::interconnect_state& state);
+    std::vector<watch::interconnect_event> release(const watch::interconnect_state& state,
+                                                   const proof_map& proofs);
 
   private:
     using node_set = std::set<std::uint32_t>;
@@ -32,4 +32,4 @@ class alarm_gate {
     bool is_cut_off_ = false;
 };
 
-}  // namespace diskhb::watch
+}  // namespace diskhb::status

@@ -7,7 +7,7 @@
 #include "plugin/status/group/group_agent.hpp"
 #include "plugin/status/group/own_record.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 // A check makes all nodes work, so its result serves several scrapes.
@@ -33,7 +33,7 @@ void level_server::serve(const std::string& line, daemon::control_server::answer
         take(std::move(answer));
         return;
     }
-    watch::record_span span;
+    history::record_span span;
     control::read_member(request, "age_ms", span.age_ms);
     auto reply = control::as_json(record_(span));
     reply["ok"] = true;
@@ -50,12 +50,12 @@ void level_server::take(daemon::control_server::answer_function answer) {
     if (waiting_.size() == 1) {
         valid_until_ = now + level_lasts;
         check_ = std::make_unique<daemon::running_program>(
-            loop_, call_, check_timeout, [this] { finish(check_->finish().output); });
+            loop_, call_, cli::check_timeout, [this] { finish(check_->finish().output); });
     }
 }
 
 void level_server::finish(const std::string& output) {
-    const auto told = read_status<control::cluster_check_output>(control::parse_json(output));
+    const auto told = cli::read_status<control::cluster_check_output>(control::parse_json(output));
     reply_ = control::json_text(control::json{{"ok", true}, {"state", told.state}});
     for (const auto& answer : std::exchange(waiting_, {})) {
         answer(reply_);
@@ -64,11 +64,11 @@ void level_server::finish(const std::string& output) {
 
 protection ask_level(const std::string& socket) {
     try {
-        const auto reply = status_reply(watch_socket(socket), "diskhb-watch", level_timeout);
-        return level_named(read_status<control::cluster_check_output>(reply).state);
+        const auto reply = cli::status_reply(watch_socket(socket), "diskhb-watch", level_timeout);
+        return level_named(cli::read_status<control::cluster_check_output>(reply).state);
     } catch (const setup_error&) {
         return protection::unknown;
     }
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

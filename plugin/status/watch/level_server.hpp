@@ -9,11 +9,11 @@
 #include "plugin/history/episode_book.hpp"
 #include "plugin/host/programs.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
 class level_server {
   public:
-    using record_source = std::function<control::node_record(const watch::record_span&)>;
+    using record_source = std::function<control::node_record(const history::record_span&)>;
 
     // Listens beside `socket`, which is diskhbd's. Throws setup_error.
     level_server(boost::asio::io_context& loop, const std::string& config,
@@ -40,4 +40,4 @@ class level_server {
 // The client's side; `unknown` if the watch does not answer in time.
 protection ask_level(const std::string& socket);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

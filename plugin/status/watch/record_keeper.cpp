@@ -8,7 +8,7 @@
 #include "plugin/status/group/own_record.hpp"
 #include "plugin/status/group/record_exchange.hpp"
 
-namespace diskhb::watch {
+namespace diskhb::status {
 namespace {
 
 constexpr std::chrono::hours change_timeout{24};
@@ -25,7 +25,10 @@ constexpr std::chrono::seconds file_wait{5};
 
 record_keeper::record_keeper(boost::asio::io_context& loop, std::string socket,
                              const std::string& folder, handlers call)
-    : loop_(loop), socket_(std::move(socket)), handlers_(std::move(call)), book_(cli::this_boot()) {
+    : loop_(loop),
+      socket_(std::move(socket)),
+      handlers_(std::move(call)),
+      book_(history::this_boot()) {
     if (!folder.empty()) {
         store_.emplace(folder, started_);
     }
@@ -52,10 +55,10 @@ void record_keeper::finish() {
     }
 }
 
-control::node_record record_keeper::record(const record_span& span) {
+control::node_record record_keeper::record(const history::record_span& span) {
     hurry();
-    book_.follow_clock(cli::boot_began_ms());
-    auto told = cli::record_of(book_, span, cli::unix_time_ms());
+    book_.follow_clock(history::boot_began_ms());
+    auto told = record_of(book_, span, history::unix_time_ms());
     told.problems.insert(told.problems.end(), told_problems_.begin(), told_problems_.end());
     if (sight_ == sight::absent) {
         told.problems.emplace_back("diskhbd is not responding, so it records nothing at present");
@@ -81,9 +84,9 @@ void record_keeper::ask() {
 void record_keeper::take(const std::string& reply) {
     const auto now = clock::now();
     const auto value = daemon::parse_message(std::as_bytes(std::span(reply)));
-    book_.follow_clock(cli::boot_began_ms());
-    auto told = cli::read_node_record(value);
-    const auto lag_ms = told ? cli::unix_time_ms() - told->now_ms : 0;
+    book_.follow_clock(history::boot_began_ms());
+    auto told = read_node_record(value);
+    const auto lag_ms = told ? history::unix_time_ms() - told->now_ms : 0;
     const bool is_off = std::abs(lag_ms) > 2 * prompt_reply.count();
     if (is_off && now - asked_at_ > prompt_reply) {
         // The reply is late, or the clock has been stepped since. Only a prompt one tells which.
@@ -91,10 +94,10 @@ void record_keeper::take(const std::string& reply) {
         ask_at_ = now;
     } else if (told) {
         for (auto& each : told->episodes) {
-            move_times(each, is_off ? lag_ms : 0);
+            history::move_times(each, is_off ? lag_ms : 0);
         }
         control::read_member(value, "generation", generation_);
-        book_.take(told->episodes, cli::unix_time_ms());
+        book_.take(told->episodes, history::unix_time_ms());
         if (std::exchange(is_first_reply_, false) && !store_) {
             book_.skip_ended_news();
         }
@@ -107,7 +110,7 @@ void record_keeper::take(const std::string& reply) {
         generation_.clear();  // too many clients wait already, so ask without waiting
         ask_at_ = now + ask_again_first;
     } else {
-        book_.lose_sight(cli::unix_time_ms());
+        book_.lose_sight(history::unix_time_ms());
         sight_ = reply.empty() ? sight::absent : sight::refused;
         pause_ = std::clamp<clock::duration>(2 * pause_, ask_again_first, ask_again_longest);
         ask_at_ = now + pause_;
@@ -119,12 +122,12 @@ void record_keeper::take(const std::string& reply) {
 
 void record_keeper::step() {
     const auto now = clock::now();
-    book_.follow_clock(cli::boot_began_ms());
+    book_.follow_clock(history::boot_began_ms());
     if (sight_ == sight::follows) {
-        book_.see(cli::unix_time_ms());
+        book_.see(history::unix_time_ms());
     }
     if (now - started_ >= (store_ && store_->is_loading() ? file_wait : state_wait)) {
-        std::ranges::for_each(book_.take_news(cli::unix_time_ms()), handlers_.on_news);
+        std::ranges::for_each(book_.take_news(history::unix_time_ms()), handlers_.on_news);
     }
     if (!store_) {
         return;
@@ -139,4 +142,4 @@ void record_keeper::step() {
     told_problems_ = std::move(problems);
 }
 
-}  // namespace diskhb::watch
+}  // namespace diskhb::status

@@ -8,12 +8,12 @@
 
 #include "plugin/status/watch/record_store.hpp"
 
-namespace diskhb::watch {
+namespace diskhb::status {
 
 class record_keeper {
   public:
     struct handlers {
-        std::function<void(const action_news&)> on_news;
+        std::function<void(const history::action_news&)> on_news;
         std::function<void(const std::string&)> on_problem;  // of the file, each once
         std::function<void()> on_answer;                     // is_calm() may have changed
     };
@@ -31,7 +31,7 @@ class record_keeper {
     // Call after the loop has stopped.
     void finish();
 
-    control::node_record record(const record_span& span);
+    control::node_record record(const history::record_span& span);
     // Whether diskhbd sees nothing amiss, and will say so when it does.
     bool is_calm() const noexcept { return is_calm_ && !ask_at_; }
 
@@ -46,7 +46,7 @@ class record_keeper {
     boost::asio::io_context& loop_;
     std::string socket_;
     handlers handlers_;
-    episode_book book_;
+    history::episode_book book_;
     std::optional<record_store> store_;
     std::vector<std::string> told_problems_;
     const clock::time_point started_ = clock::now();
@@ -59,4 +59,4 @@ class record_keeper {
     bool is_calm_ = false;
 };
 
-}  // namespace diskhb::watch
+}  // namespace diskhb::status

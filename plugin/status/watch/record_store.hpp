@@ -9,7 +9,7 @@
 
 #include "plugin/history/record_file.hpp"
 
-namespace diskhb::watch {
+namespace diskhb::status {
 
 // How long to pause after a write: briefly for the changes of an outage, but up to a minute in a
 // storm. A pure state machine.
@@ -18,7 +18,7 @@ class write_pace {
     using clock = std::chrono::steady_clock;
 
     void count_write(clock::time_point now);
-    bool allows(episode_book::change what, clock::time_point now) const;
+    bool allows(history::episode_book::change what, clock::time_point now) const;
 
   private:
     std::optional<clock::time_point> last_;
@@ -37,26 +37,26 @@ class record_store {
     record_store(std::string folder, clock::time_point now);
 
     // Restores the book once the file is read, and saves its changes when that is due.
-    void step(episode_book& book, clock::time_point now);
+    void step(history::episode_book& book, clock::time_point now);
     // Saves what is unsaved, and the last sight of what is in force. Waits at most `stop_time`.
-    void finish(episode_book& book);
+    void finish(history::episode_book& book);
 
     bool is_loading() const noexcept { return loading_.valid(); }
     std::vector<std::string> problems(clock::time_point now) const;
 
   private:
-    void collect(episode_book& book, clock::time_point until);
-    void write(const episode_book& book, clock::time_point now);
+    void collect(history::episode_book& book, clock::time_point until);
+    void write(const history::episode_book& book, clock::time_point now);
 
     std::string folder_;
-    std::future<cli::saved_record> loading_;
+    std::future<history::saved_record> loading_;
     std::future<std::string> writing_;
     clock::time_point began_;  // the last load or write
     write_pace pace_;
-    episode_book::change unsaved_ = episode_book::change::none;
+    history::episode_book::change unsaved_ = history::episode_book::change::none;
     std::string keep_as_;  // see saved_record
     std::string load_problem_;
     std::string write_problem_;
 };
 
-}  // namespace diskhb::watch
+}  // namespace diskhb::status

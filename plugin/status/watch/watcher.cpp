@@ -18,7 +18,7 @@
 #include "plugin/status/watch/record_keeper.hpp"
 #include "plugin/text/path_text.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 // A diskhbd that hangs delays an event by no more than this.
@@ -27,12 +27,12 @@ constexpr std::chrono::milliseconds cause_timeout{50};
 // A busy host must cause no alarm. After so many questions in vain, diskhbd counts as absent.
 constexpr unsigned unanswered_most = 12;
 
-watch::alarm_gate::proof_map proofs_in(const control::ring_daemon_status& status) {
+alarm_gate::proof_map proofs_in(const control::ring_daemon_status& status) {
     std::vector<unsigned> rings;
     std::ranges::transform(status.rings, std::back_inserter(rings), &control::ring_status::link);
-    watch::alarm_gate::proof_map proofs;
-    for (const auto& path : node_paths(status)) {
-        proofs[path.node] = watch::loss_of(path, rings);
+    alarm_gate::proof_map proofs;
+    for (const auto& path : text::node_paths(status)) {
+        proofs[path.node] = history::loss_of(path, rings);
     }
     return proofs;
 }
@@ -46,8 +46,8 @@ std::string cause_of(const watch::interconnect_event& event, const std::string& 
     }
     std::vector<control::node_path_status> paths;
     try {
-        const auto status = ask_status<control::ring_daemon_status>(socket, cause_timeout);
-        for (const auto& path : node_paths(status)) {
+        const auto status = cli::ask_status<control::ring_daemon_status>(socket, cause_timeout);
+        for (const auto& path : text::node_paths(status)) {
             if (is_start || (std::ranges::count(event.node_ids, path.node) != 0 &&
                              path.ring_stands_back == (event.kind == kind::ring_lost))) {
                 paths.push_back(path);
@@ -56,7 +56,7 @@ std::string cause_of(const watch::interconnect_event& event, const std::string& 
     } catch (const setup_error&) {
         return {};  // the watch needs no diskhbd
     }
-    return choices_text(paths);
+    return text::choices_text(paths);
 }
 
 void print_problem(const std::string& problem) { fmt::print(stderr, "diskhb: {}\n", problem); }
@@ -67,9 +67,9 @@ class watcher {
         : command_(command), session_(options_of(command), handlers()) {
         if (!session_.ring_links().empty()) {
             keeper_.emplace(
-                session_.loop(), command.socket, command.serve ? state_folder : "",
-                watch::record_keeper::handlers{
-                    [this](const auto& news) { report(watch::event_of(news, session_.names())); },
+                session_.loop(), command.socket, command.serve ? host::state_folder : "",
+                record_keeper::handlers{
+                    [this](const auto& news) { report(event_of(news, session_.names())); },
                     print_problem, [this] { session_.set_pace(); }});
         }
         if (!command.hook.empty()) {
@@ -98,8 +98,8 @@ class watcher {
     }
 
   private:
-    static cluster_session::options options_of(const watch_command& command) {
-        const auto config = read_host_config(command.config);
+    static cli::cluster_session::options options_of(const watch_command& command) {
+        const auto config = cli::read_host_config(command.config);
         return {.config = config.has_quorum ? config : config.with_ring(),
                 .socket = command.socket,
                 .poll_interval = std::chrono::milliseconds(command.interval_ms),
@@ -108,8 +108,8 @@ class watcher {
                 .may_cut = command.serve && !command.no_cut};
     }
 
-    cluster_session::handlers handlers() {
-        cluster_session::handlers call;
+    cli::cluster_session::handlers handlers() {
+        cli::cluster_session::handlers call;
         call.on_event = [this](const auto& event) { take_event(event); };
         call.on_tick = [this] {
             release_alarms();
@@ -120,17 +120,18 @@ class watcher {
         if (command_.serve) {
             call.group.record = [this](const auto& span) { return record(span); };
             // Without duplicates, diskhbd may find a split no sooner than knet.
-            call.is_covered =
-                [this, has_duplicates = read_host_config(command_.config).avoids_faulty_network()] {
-                    return has_duplicates && keeper_ && keeper_->is_calm();
-                };
+            call.is_covered = [this,
+                               has_duplicates =
+                                   cli::read_host_config(command_.config).avoids_faulty_network()] {
+                return has_duplicates && keeper_ && keeper_->is_calm();
+            };
         }
         call.group.on_activity = [this](const auto& activity) { print_activity(activity); };
         return call;
     }
 
-    control::node_record record(const watch::record_span& span) {
-        return keeper_ ? keeper_->record(span) : control::node_record{0, unix_time_ms()};
+    control::node_record record(const history::record_span& span) {
+        return keeper_ ? keeper_->record(span) : control::node_record{0, history::unix_time_ms()};
     }
 
     void take_event(const watch::interconnect_event& event) {
@@ -153,13 +154,15 @@ class watcher {
             unanswered_ = 0;
             return;
         }
-        status_answer<control::ring_daemon_status> answer;
+        control::status_answer<control::ring_daemon_status> answer;
         try {
-            answer = ask_status_if_any<control::ring_daemon_status>(command_.socket, cause_timeout);
+            answer =
+                cli::ask_status_if_any<control::ring_daemon_status>(command_.socket, cause_timeout);
         } catch (const setup_error&) {
-            answer.why = absence::stopped;  // for lack of permission; the watch needs no diskhbd
+            answer.why =
+                control::absence::stopped;  // for lack of permission; the watch needs no diskhbd
         }
-        const bool is_busy = !answer.status && answer.why == absence::busy;
+        const bool is_busy = !answer.status && answer.why == control::absence::busy;
         unanswered_ = is_busy ? unanswered_ + 1 : 0;
         if (is_busy && unanswered_ < unanswered_most) {
             return;
@@ -173,7 +176,7 @@ class watcher {
     void report_event(watch::interconnect_event event) {
         const auto at = std::chrono::system_clock::now();
         event.cause = cause_of(event, command_.socket);
-        if (event.cause.empty() && drilled_node()) {
+        if (event.cause.empty() && host::drilled_node()) {
             event.cause = "a drill is running";
         }
         report(event, at);
@@ -217,11 +220,11 @@ class watcher {
     }
 
     watch_command command_;
-    cluster_session session_;
-    watch::alarm_gate alarms_;
+    cli::cluster_session session_;
+    alarm_gate alarms_;
     unsigned unanswered_ = 0;
     std::optional<watch::event_hook> hook_;
-    std::optional<watch::record_keeper> keeper_;
+    std::optional<record_keeper> keeper_;
     std::optional<level_server> levels_;
     const bool is_journal_ = daemon::is_journal(STDOUT_FILENO);
     int exit_code_ = exit_ok;
@@ -243,4 +246,4 @@ int run_watch(const watch_command& command) {
     return watcher(command).run();
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -4,7 +4,7 @@
 
 #include "plugin/status/group/cluster_session.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
 struct watch_command {
     std::string config = daemon::config_path_default;
@@ -19,4 +19,4 @@ struct watch_command {
 
 int run_watch(const watch_command& command);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

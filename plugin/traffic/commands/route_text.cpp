@@ -51,7 +51,7 @@ std::string carried_lines(const control::route_status& route) {
         text += fmt::format("  carried for node {} from {}: {}\n", each.node, each.source,
                             each.now ? "now" : "not now");
     }
-    const auto firewall = route.carried_for ? daemon::read_firewall() : daemon::firewall{};
+    const auto firewall = route.carried_for ? firewall::read_firewall() : daemon::firewall{};
     if (const auto warning = relay_firewall_warning(route, firewall); !warning.empty()) {
         text += fmt::format("  {}\n", in_colour(colour::bad, warning));
     }

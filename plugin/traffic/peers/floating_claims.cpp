@@ -8,7 +8,7 @@
 
 #include "plugin/net/floating.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 void append_claim(const std::vector<net::ip_address>& addresses, std::vector<std::byte>& message) {
     message.push_back(static_cast<std::byte>(addresses.size()));
@@ -35,7 +35,7 @@ std::optional<std::vector<net::ip_address>> parse_claim(std::span<const std::byt
     return addresses;
 }
 
-bool floating_claims::take(const peer_path& path, std::vector<net::ip_address> addresses,
+bool floating_claims::take(const ringd::peer_path& path, std::vector<net::ip_address> addresses,
                            std::chrono::nanoseconds now) {
     std::erase_if(claims_, [&](const auto& each) { return now >= each.second.until; });
     for (auto& [address, other] : claims_) {
@@ -51,9 +51,9 @@ bool floating_claims::take(const peer_path& path, std::vector<net::ip_address> a
     return is_new;
 }
 
-floating_map floating_claims::granted(const std::vector<peer_path>& paths,
-                                      const std::vector<net::ip_address>& cluster,
-                                      std::chrono::nanoseconds now) const {
+ringd::floating_map floating_claims::granted(const std::vector<ringd::peer_path>& paths,
+                                             const std::vector<net::ip_address>& cluster,
+                                             std::chrono::nanoseconds now) const {
     std::set<net::ip_address> fixed(cluster.begin(), cluster.end());
     for (const auto& path : paths) {
         fixed.insert({path.source, path.address});
@@ -61,7 +61,7 @@ floating_map floating_claims::granted(const std::vector<peer_path>& paths,
     const auto may_float = [&](const net::ip_address& each) {
         return each.is_routable_unicast() && !fixed.contains(each);
     };
-    floating_map all;
+    ringd::floating_map all;
     for (const auto& [address, each] : claims_) {
         if (now < each.until) {
             std::ranges::copy_if(each.addresses, std::back_inserter(all[address]), may_float);
@@ -70,4 +70,4 @@ floating_map floating_claims::granted(const std::vector<peer_path>& paths,
     return all;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -12,7 +12,7 @@
 
 #include "plugin/traffic/peer_table.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 void append_claim(const std::vector<net::ip_address>& addresses, std::vector<std::byte>& message);
 // `bytes` follow the probe. Returns nullopt if they do not begin with a complete list.
@@ -25,13 +25,13 @@ class floating_claims {
     static constexpr std::chrono::seconds lifetime{4};
 
     // An address belongs to the node that has claimed it last. Returns whether the list is new.
-    bool take(const peer_path& path, std::vector<net::ip_address> addresses,
+    bool take(const ringd::peer_path& path, std::vector<net::ip_address> addresses,
               std::chrono::nanoseconds now);
 
     // No node gets an address of `paths` or of `cluster`: it could then send as another node.
-    floating_map granted(const std::vector<peer_path>& paths,
-                         const std::vector<net::ip_address>& cluster,
-                         std::chrono::nanoseconds now) const;
+    ringd::floating_map granted(const std::vector<ringd::peer_path>& paths,
+                                const std::vector<net::ip_address>& cluster,
+                                std::chrono::nanoseconds now) const;
 
   private:
     struct claim {
@@ -42,4 +42,4 @@ class floating_claims {
     std::map<net::ip_address, claim> claims_;  // by peer_path::address
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -6,7 +6,7 @@
 
 #include "base/bytes.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 namespace {
 
@@ -19,7 +19,8 @@ constexpr unsigned keeps_flag = 32;
 constexpr unsigned gateway_known_after = 30;
 
 bool may_have_clients(const host_standing& host) noexcept {
-    return host.port == port_state::unknown || host.port == port_state::gateway_answers;
+    return host.port == notes::port_state::unknown ||
+           host.port == notes::port_state::gateway_answers;
 }
 
 bool is_connected_alike(const host_standing& one, const host_standing& other) noexcept {
@@ -35,12 +36,12 @@ bool may_have_quorum(const host_standing& host) noexcept {
 
 }  // namespace
 
-port_state gateway_trust::step(port_state found, bool do_all_hosts_answer) noexcept {
-    const bool is_lost = found == port_state::gateway_lost;
-    if (found == port_state::gateway_answers || do_all_hosts_answer) {
+notes::port_state gateway_trust::step(notes::port_state found, bool do_all_hosts_answer) noexcept {
+    const bool is_lost = found == notes::port_state::gateway_lost;
+    if (found == notes::port_state::gateway_answers || do_all_hosts_answer) {
         is_dead_ = is_lost;
     }
-    return is_lost && is_dead_ ? port_state::unknown : found;
+    return is_lost && is_dead_ ? notes::port_state::unknown : found;
 }
 
 host_share share_of(std::size_t reached, std::size_t all) noexcept {
@@ -70,7 +71,7 @@ std::optional<host_standing> parse_host_standing(std::span<const std::byte> byte
         return std::nullopt;
     }
     return host_standing{static_cast<host_share>(flags & 3U),
-                         static_cast<port_state>(flags >> standing_port_shift & 3U),
+                         static_cast<notes::port_state>(flags >> standing_port_shift & 3U),
                          (flags & lost_other_flag) != 0, (flags & keeps_flag) != 0};
 }
 
@@ -79,10 +80,11 @@ bool may_join(std::span<const host_standing> hosts, bool would_join_all,
     // Some programs need no quorum, and go on wherever clients reach them.
     const auto is_stranded_alike = [&](const host_standing& each) {
         return !may_have_quorum(each) && is_connected_alike(each, hosts.front()) &&
-               (each.port != port_state::gateway_answers || silent_for >= gateway_known_after);
+               (each.port != notes::port_state::gateway_answers ||
+                silent_for >= gateway_known_after);
     };
     return std::ranges::all_of(hosts, &host_standing::keeps_services) ||
            (would_join_all && std::ranges::all_of(hosts, is_stranded_alike));
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

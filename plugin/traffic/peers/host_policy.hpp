@@ -6,13 +6,13 @@
 #include "plugin/notes/path_view.hpp"
 #include "plugin/sensor/host_signs.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 // A gateway that is silent while all hosts answer tells nothing about a later fault.
 class gateway_trust {
   public:
     // Returns what the state of the port proves.
-    port_state step(port_state found, bool do_all_hosts_answer) noexcept;
+    notes::port_state step(notes::port_state found, bool do_all_hosts_answer) noexcept;
 
   private:
     bool is_dead_ = false;
@@ -26,7 +26,7 @@ host_share share_of(std::size_t reached, std::size_t all) noexcept;
 // What a host tells the others, as its note.
 struct host_standing {
     host_share share = host_share::majority;
-    port_state port = port_state::unknown;
+    notes::port_state port = notes::port_state::unknown;
     bool has_lost_other_network = false;
     bool keeps_services = false;  // services = "stay"
     bool operator==(const host_standing&) const = default;
@@ -40,4 +40,4 @@ std::optional<host_standing> parse_host_standing(std::span<const std::byte> byte
 bool may_join(std::span<const host_standing> hosts, bool would_join_all,
               unsigned silent_for) noexcept;
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -4,25 +4,26 @@
 #include <algorithm>
 #include <utility>
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 namespace {
 
 // False only on evidence, and a little before the probes call the network lost: the note should
 // have reached the others by then.
-bool is_reached(const network_verdict& verdict, const host_signs& signs) {
+bool is_reached(const sensor::network_verdict& verdict, const sensor::host_signs& signs) {
     return !signs.is_absent() && (signs.shows_network() || !verdict.is_proven ||
-                                  verdict.missed < network_judge::lost_after - 1);
+                                  verdict.missed < sensor::network_judge::lost_after - 1);
 }
 
 }  // namespace
 
-node_note host_watch::compare(snapshot seen, const std::map<std::uint32_t, node_note>& notes,
+node_note host_watch::compare(sensor::snapshot seen,
+                              const std::map<std::uint32_t, node_note>& notes,
                               const std::set<net::ip_address>& confirmed) {
     seen_ = std::move(seen);
-    const network_findings& findings = seen_.peers->addresses;
+    const sensor::network_findings& findings = seen_.peers->addresses;
     const auto answers = [](const auto& each) {
-        return each.second.verdict.answered >= network_judge::steady;
+        return each.second.verdict.answered >= sensor::network_judge::steady;
     };
     own_.port = gateway_.step(seen_.own->summary.port, std::ranges::all_of(findings, answers));
     own_.has_lost_other_network = seen_.own->summary.has_lost_other_network;
@@ -35,7 +36,7 @@ node_note host_watch::compare(snapshot seen, const std::map<std::uint32_t, node_
     }
     std::size_t reached = config_.nodes.size();
     bool would_join_all = others_.size() + 1 == config_.nodes.size();
-    unsigned silent_for = network_judge::forget_after;
+    unsigned silent_for = sensor::network_judge::forget_after;
     for (const auto& [address, found] : findings) {
         if (found.path.link && !is_reached(found.verdict, seen_.signs_of(address))) {
             --reached;
@@ -44,7 +45,7 @@ node_note host_watch::compare(snapshot seen, const std::map<std::uint32_t, node_
         }
     }
     own_.share = share_of(reached, config_.nodes.size());
-    own_.keeps_services = config_.paths.host_services == service_rule::stay;
+    own_.keeps_services = config_.paths.host_services == config::service_rule::stay;
     std::vector hosts{own_};
     for (const auto& [node_id, standing] : others_) {
         hosts.push_back(standing);
@@ -53,15 +54,15 @@ node_note host_watch::compare(snapshot seen, const std::map<std::uint32_t, node_
     return encode(own_);
 }
 
-void host_watch::add_facts(const net::ip_address& address, peer_facts& facts) const {
-    const host_signs signs = seen_.signs_of(address);
+void host_watch::add_facts(const net::ip_address& address, ringd::peer_facts& facts) const {
+    const sensor::host_signs signs = seen_.signs_of(address);
     if (signs.is_absent()) {
-        facts.link = link_view::down;
+        facts.link = ringd::link_view::down;
     }
     if (signs.shows_network()) {
-        facts.ban = ring_ban::network_works;
+        facts.ban = ringd::ring_ban::network_works;
     } else if (!may_join_) {
-        facts.ban = ring_ban::failover;
+        facts.ban = ringd::ring_ban::failover;
     }
 }
 
@@ -70,4 +71,4 @@ bool host_watch::has_other_rule(std::uint32_t node_id) const {
     return found != others_.end() && found->second.keeps_services != own_.keeps_services;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

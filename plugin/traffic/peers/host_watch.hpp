@@ -8,27 +8,27 @@
 #include "plugin/traffic/peers/host_policy.hpp"
 #include "plugin/traffic/peers/peer_policy.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 class host_watch {
   public:
     // The configuration must outlive the watch.
-    explicit host_watch(const daemon_config& config) : config_(config) {}
+    explicit host_watch(const ringd::daemon_config& config) : config_(config) {}
 
     // `notes`: of the hosts that a ring reaches. `confirmed`: the addresses that answer over it.
     // Returns this host's note.
-    node_note compare(snapshot seen, const std::map<std::uint32_t, node_note>& notes,
+    node_note compare(sensor::snapshot seen, const std::map<std::uint32_t, node_note>& notes,
                       const std::set<net::ip_address>& confirmed);
-    void add_facts(const net::ip_address& address, peer_facts& facts) const;
+    void add_facts(const net::ip_address& address, ringd::peer_facts& facts) const;
     bool has_other_rule(std::uint32_t node_id) const;
 
   private:
-    const daemon_config& config_;
-    snapshot seen_;
+    const ringd::daemon_config& config_;
+    sensor::snapshot seen_;
     host_standing own_;
     std::map<std::uint32_t, host_standing> others_;
     gateway_trust gateway_;
     bool may_join_ = false;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 namespace {
 
@@ -112,4 +112,4 @@ subnet_list own_subnets::list() const {
     return made;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

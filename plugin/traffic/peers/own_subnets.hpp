@@ -9,7 +9,7 @@
 #include "plugin/net/ports.hpp"
 #include "plugin/traffic/peers/subnet_list.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 struct own_subnet {
     subnet_entry entry;
@@ -49,4 +49,4 @@ class own_subnets {
     bool is_incomplete_ = false;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

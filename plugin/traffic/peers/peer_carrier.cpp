@@ -8,24 +8,25 @@
 
 #include "plugin/paths/policy/path_policy.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 namespace {
 
 // More than the probes of a path's life.
 constexpr std::uint64_t tokens_per_path = std::uint64_t{1} << 32;
 
-ring_view view_by(const ring_hearer& hearer) {
-    return hearer.heard_ago < path_policy::falter ? ring_view::beating : ring_view::faltering;
+ringd::ring_view view_by(const ring_hearer& hearer) {
+    return hearer.heard_ago < paths::path_policy::falter ? ringd::ring_view::beating
+                                                         : ringd::ring_view::faltering;
 }
 
-void step_path(carried_path& state, const peer_facts& facts, peer_carrier::time now,
+void step_path(carried_path& state, const ringd::peer_facts& facts, peer_carrier::time now,
                peer_carrier::actions& todo) {
-    const peer_path& path = state.path;
+    const ringd::peer_path& path = state.path;
     const auto actions = state.policy.step(facts, now);
     if (actions.probe_ring) {
         const auto token = (state.first_token + *actions.probe_ring) |
-                           (actions.probe_firewalls ? firewall_test_bit : 0);
-        todo.probes.emplace_back(&path, peer_probe{false, path.source, path.address, token});
+                           (actions.probe_firewalls ? ringd::firewall_test_bit : 0);
+        todo.probes.emplace_back(&path, ringd::peer_probe{false, path.source, path.address, token});
     }
     if (actions.is_cut_off && !state.is_shut_out) {
         todo.cut_off.push_back(&state);
@@ -37,12 +38,14 @@ void step_path(carried_path& state, const peer_facts& facts, peer_carrier::time 
     todo.has_to_route |= std::exchange(state.wants_ring, wants_ring) != wants_ring;
 }
 
-peer_carrier::probe_actions accept_probe(carried_path& state, const peer_probe& probe,
+peer_carrier::probe_actions accept_probe(carried_path& state, const ringd::peer_probe& probe,
                                          peer_carrier::time now) {
     if (!probe.is_reply) {
-        return {&state.path, false, peer_probe{true, probe.source, probe.target, probe.token}};
+        return {&state.path, false,
+                ringd::peer_probe{true, probe.source, probe.target, probe.token}};
     }
-    state.policy.take_ring_reply((probe.token & ~firewall_test_bit) - state.first_token, now);
+    state.policy.take_ring_reply((probe.token & ~ringd::firewall_test_bit) - state.first_token,
+                                 now);
     return {&state.path};
 }
 
@@ -54,7 +57,8 @@ std::string carried_path::obstacle() const {
                : filters.opens + "; to carry it anyway, list it in peer_addresses";
 }
 
-peer_carrier::peer_carrier(daemon_config& config, std::uint64_t seed, const std::string& record)
+peer_carrier::peer_carrier(ringd::daemon_config& config, std::uint64_t seed,
+                           const std::string& record)
     : config_(config), tokens_(seed), subnets_(config, record) {}
 
 void peer_carrier::take_config() {
@@ -64,22 +68,23 @@ void peer_carrier::take_config() {
 
 void peer_carrier::take_paths() {
     auto& paths = config_.peers.paths;
-    std::erase_if(paths, [](const auto& each) { return each.origin != path_origin::configured; });
+    std::erase_if(paths,
+                  [](const auto& each) { return each.origin != ringd::path_origin::configured; });
     learned_ = subnets_.paths();
     probed_ = paths;
     std::ranges::copy(learned_, std::back_inserter(probed_));
     std::ranges::copy_if(learned_, std::back_inserter(paths),
-                         [](const auto& each) { return each.origin == path_origin::found; });
+                         [](const auto& each) { return each.origin == ringd::path_origin::found; });
     std::erase_if(
         paths_, [&](const auto& each) { return std::ranges::count(paths, each.second.path) == 0; });
     for (const auto& path : paths) {
-        tokens_ = (tokens_ + tokens_per_path) % (firewall_test_bit / 2);
+        tokens_ = (tokens_ + tokens_per_path) % (ringd::firewall_test_bit / 2);
         paths_.try_emplace(path.address, carried_path{path, tokens_}).first->second.filters =
             subnets_.verdict_on(path);
     }
 }
 
-bool peer_carrier::needs_hearers(const snapshot& seen) const {
+bool peer_carrier::needs_hearers(const sensor::snapshot& seen) const {
     const auto is_well = [&](const auto& each) {
         const auto found = seen.peers->addresses.find(each.first);
         return (found == seen.peers->addresses.end() || found->second.verdict.missed <= 1) &&
@@ -90,8 +95,8 @@ bool peer_carrier::needs_hearers(const snapshot& seen) const {
 }
 
 peer_carrier::actions peer_carrier::step(const carrier_input& input, time now) {
-    static const network_finding nothing{};
-    const peer_states& seen = *input.seen.peers;
+    static const sensor::network_finding nothing{};
+    const sensor::peer_states& seen = *input.seen.peers;
     actions todo;
     std::set<std::uint32_t> blocked;
     for (auto& [address, state] : paths_) {
@@ -111,7 +116,7 @@ peer_carrier::actions peer_carrier::step(const carrier_input& input, time now) {
     }
     for (auto& [address, state] : paths_) {
         const std::uint32_t node_id = state.path.node_id;
-        peer_facts facts = facts_of(state, seen.corosync.links);
+        ringd::peer_facts facts = facts_of(state, seen.corosync.links);
         facts.are_others_blocked = !state.path.link && blocked.contains(node_id);
         const auto hearer = chosen.find(node_id);
         state.ring = hearer == chosen.end() ? 0 : hearer->second->ring;
@@ -131,7 +136,7 @@ peer_carrier::hearer_map peer_carrier::choose_rings(const std::vector<ring_heare
     beating_.clear();
     for (const ring_hearer& each : hearers) {
         const bool is_first_beat =
-            view_by(each) == ring_view::beating && beating_.insert(each.node_id).second;
+            view_by(each) == ringd::ring_view::beating && beating_.insert(each.node_id).second;
         if (is_first_beat || !chosen.contains(each.node_id)) {
             chosen[each.node_id] = &each;
         }
@@ -142,11 +147,12 @@ peer_carrier::hearer_map peer_carrier::choose_rings(const std::vector<ring_heare
 void peer_carrier::follow_subnets(const carrier_input& input, actions& todo) {
     doubted_.clear();
     for (const auto& [address, state] : paths_) {
-        const peer_path& path = state.path;
+        const ringd::peer_path& path = state.path;
         // Where no probe has ever passed, Corosync's link tells.
         if (path.link && beating_.contains(path.node_id) && state.found.verdict.is_silent() &&
             (!state.policy.is_overruled() ||
-             view_of(path.node_id, path.link, input.seen.peers->corosync.links) != link_view::up)) {
+             view_of(path.node_id, path.link, input.seen.peers->corosync.links) !=
+                 ringd::link_view::up)) {
             doubted_.insert(path.node_id);
         }
     }
@@ -164,7 +170,7 @@ void peer_carrier::follow_subnets(const carrier_input& input, actions& todo) {
 }
 
 // By way of path_service, each note would be up to two steps older.
-void peer_carrier::compare_hosts(const snapshot& seen, const hearer_map& chosen, time now) {
+void peer_carrier::compare_hosts(const sensor::snapshot& seen, const hearer_map& chosen, time now) {
     std::set<net::ip_address> confirmed;
     for (const auto& [address, state] : paths_) {
         if (state.policy.ring_answers(now)) {
@@ -178,13 +184,13 @@ void peer_carrier::compare_hosts(const snapshot& seen, const hearer_map& chosen,
     note_ = hosts_.compare(seen, notes, confirmed);
 }
 
-peer_facts peer_carrier::facts_of(const carried_path& state,
-                                  const corosync::link_report& links) const {
-    const peer_path& path = state.path;
-    peer_facts facts{state.found.verdict, state.found.is_avoided, ring_view::absent,
-                     view_of(path.node_id, path.link, links)};
-    if (state.found.is_drilled && facts.link == link_view::up && facts.network.is_lost()) {
-        facts.link = link_view::down;
+ringd::peer_facts peer_carrier::facts_of(const carried_path& state,
+                                         const corosync::link_report& links) const {
+    const ringd::peer_path& path = state.path;
+    ringd::peer_facts facts{state.found.verdict, state.found.is_avoided, ringd::ring_view::absent,
+                            view_of(path.node_id, path.link, links)};
+    if (state.found.is_drilled && facts.link == ringd::link_view::up && facts.network.is_lost()) {
+        facts.link = ringd::link_view::down;
     }
     if (config_.paths.has_host_list()) {
         hosts_.add_facts(path.address, facts);
@@ -192,30 +198,31 @@ peer_facts peer_carrier::facts_of(const carried_path& state,
     if (path.link) {
         facts.knet_delay = config_.peers.knet_delay;
     }
-    facts.depends_on_ring = view_of(path.node_id, std::nullopt, links) == link_view::down;
+    facts.depends_on_ring = view_of(path.node_id, std::nullopt, links) == ringd::link_view::down;
     return facts;
 }
 
 // `wanted`: a link; if unset, all links other than rings together.
-link_view peer_carrier::view_of(std::uint32_t node_id, std::optional<unsigned> wanted,
-                                const corosync::link_report& links) const {
+ringd::link_view peer_carrier::view_of(std::uint32_t node_id, std::optional<unsigned> wanted,
+                                       const corosync::link_report& links) const {
     const auto node = std::ranges::find(links.others, node_id, &corosync::node_links::node_id);
-    auto view = link_view::unknown;
+    auto view = ringd::link_view::unknown;
     for (unsigned link = 0; node != links.others.end() && link < node->links.size(); ++link) {
         if (!node->links[link].connected) {
             continue;
         }
-        const bool is_ring = std::ranges::count(config_.rings, link, &ring_config::link) != 0;
+        const bool is_ring =
+            std::ranges::count(config_.rings, link, &ringd::ring_config::link) != 0;
         if (!is_ring && wanted.value_or(link) == link) {
-            return link_view::up;
+            return ringd::link_view::up;
         }
-        view = link_view::down;
+        view = ringd::link_view::down;
     }
     return view;
 }
 
 std::vector<const carried_path*> peer_carrier::take_routes(
-    const std::function<std::string(const peer_path&)>& error_of, time now) {
+    const std::function<std::string(const ringd::peer_path&)>& error_of, time now) {
     std::vector<const carried_path*> changed;
     for (auto& [address, state] : paths_) {
         const std::string former = std::exchange(state.route_error, error_of(state.path));
@@ -237,15 +244,15 @@ void peer_carrier::take_list(std::uint32_t from, subnet_list list) {
 }
 
 // The path whose two addresses the probe names; null if this node has none.
-carried_path* peer_carrier::find(const peer_probe& probe) {
+carried_path* peer_carrier::find(const ringd::peer_probe& probe) {
     const auto found = paths_.find(probe.is_reply ? probe.target : probe.source);
     const auto& own = probe.is_reply ? probe.source : probe.target;
     return found != paths_.end() && found->second.path.source == own ? &found->second : nullptr;
 }
 
 // Does not verify the token: the ring delivers nothing that is old or from another node.
-peer_carrier::probe_actions peer_carrier::take_probe(std::uint32_t from, const peer_probe& probe,
-                                                     time now) {
+peer_carrier::probe_actions peer_carrier::take_probe(std::uint32_t from,
+                                                     const ringd::peer_probe& probe, time now) {
     subnets_.take_ring_probe(from, probe);
     carried_path* const state = find(probe);
     if (state == nullptr || state->path.node_id != from || !state->filters.opens.empty()) {
@@ -260,7 +267,8 @@ peer_carrier::probe_actions peer_carrier::take_probe(std::uint32_t from, const p
 }
 
 // Anything on the network can send such a datagram; only the one that we injected counts.
-peer_carrier::probe_actions peer_carrier::take_firewall_test(const peer_probe& probe, time now) {
+peer_carrier::probe_actions peer_carrier::take_firewall_test(const ringd::peer_probe& probe,
+                                                             time now) {
     carried_path* const state = find(probe);
     const std::size_t kind = probe.is_reply ? 1 : 0;
     if (state == nullptr || state->injected.at(kind) != probe) {
@@ -272,13 +280,13 @@ peer_carrier::probe_actions peer_carrier::take_firewall_test(const peer_probe& p
 
 std::string peer_carrier::why_uncarried() const {
     for (const auto& [address, state] : paths_) {
-        const peer_path& path = state.path;
-        const network_verdict& verdict = state.found.verdict;
+        const ringd::peer_path& path = state.path;
+        const sensor::network_verdict& verdict = state.found.verdict;
         // The policy distrusts probes that have not passed since the start, but nothing shows that
         // such a network works.
         const bool is_unknown =
             !path.link && !verdict.is_proven && verdict.is_lost() &&
-            (path.origin == path_origin::found || doubted_.contains(path.node_id));
+            (path.origin == ringd::path_origin::found || doubted_.contains(path.node_id));
         if (!beating_.contains(path.node_id) || !(state.policy.needs_ring() || is_unknown)) {
             continue;
         }
@@ -301,13 +309,13 @@ std::string peer_carrier::why_off_ring(const carried_path& state) const {
     if (!state.filters.opens.empty()) {
         return state.obstacle();
     }
-    if (state.policy.ban() == ring_ban::network_works) {
+    if (state.policy.ban() == ringd::ring_ban::network_works) {
         return fmt::format(
             "the network may still carry other traffic; check it for loss, and that all firewalls "
             "accept UDP port {}",
             config_.peers.port);
     }
-    if (state.policy.ban() == ring_ban::failover) {
+    if (state.policy.ban() == ringd::ring_ban::failover) {
         return "that could keep a service on a host that clients cannot reach; repair the network, "
                "or set services = \"stay\" under [paths] on all hosts";
     }
@@ -320,7 +328,7 @@ std::string peer_carrier::why_off_ring(const carried_path& state) const {
     return fmt::format(
         "it does not answer over the ring; if diskhbd runs there, check that both firewalls accept "
         "UDP port {} on {}",
-        config_.peers.port, route_interface_of(config_.peers.ring));
+        config_.peers.port, ringd::route_interface_of(config_.peers.ring));
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -9,7 +9,7 @@
 #include "plugin/traffic/peers/host_watch.hpp"
 #include "plugin/traffic/peers/subnet_watch.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 // A node that reads our writes on one ring.
 struct ring_hearer {
@@ -20,19 +20,19 @@ struct ring_hearer {
 };
 
 struct carrier_input {
-    snapshot seen{};
+    sensor::snapshot seen{};
     std::vector<ring_hearer> hearers{};  // in the order of the rings; only if needs_hearers()
     std::set<std::uint32_t> shut_out{};  // the ring passes nothing to these nodes
     subnet_input subnets{};
 };
 
 struct carried_path {
-    peer_path path;
+    ringd::peer_path path;
     std::uint64_t first_token = 0;
-    peer_policy policy{};
+    ringd::peer_policy policy{};
     // The firewall tests that have not come back yet: a probe, and a reply.
-    std::array<std::optional<peer_probe>, 2> injected{};
-    network_finding found{};
+    std::array<std::optional<ringd::peer_probe>, 2> injected{};
+    sensor::network_finding found{};
     filter_verdict filters{};
     std::size_t ring = 0;  // the best one to the node, as of the last hearers
     bool is_shut_out = false;
@@ -54,40 +54,41 @@ class peer_carrier {
 
     // Each pointer to a path lasts until the next step() or take_config().
     struct actions {
-        std::vector<std::pair<const peer_path*, peer_probe>> probes{};  // send over the ring
+        std::vector<std::pair<const ringd::peer_path*, ringd::peer_probe>>
+            probes{};                                // send over the ring
         std::vector<const carried_path*> cut_off{};  // see peer_actions::is_cut_off
         bool has_new_paths = false;                  // see probed_paths()
         bool has_to_route = false;
         subnet_actions subnets{};
     };
     struct probe_actions {
-        const peer_path* path = nullptr;  // null: the probe counts nothing
+        const ringd::peer_path* path = nullptr;  // null: the probe counts nothing
         bool injects = false;  // pass it through the firewall, and on to take_firewall_test()
-        std::optional<peer_probe> reply{};  // send over the ring
+        std::optional<ringd::peer_probe> reply{};  // send over the ring
     };
 
     // The configuration must outlive this object, which appends the paths that it finds to
     // config.peers.paths, so that the sensor and the relay treat them as those of peer_addresses.
     // `seed` is random, so that a reply to an earlier diskhbd counts nothing. `record`: see
     // subnet_actions.
-    peer_carrier(daemon_config& config, std::uint64_t seed, const std::string& record = {});
+    peer_carrier(ringd::daemon_config& config, std::uint64_t seed, const std::string& record = {});
 
     // Call at the start, and when the configuration has changed. Addresses that remain keep their
     // state.
     void take_config();
     // Reading them is costly, and they matter only if a network is in doubt, or for host_watch.
-    bool needs_hearers(const snapshot& seen) const;
+    bool needs_hearers(const sensor::snapshot& seen) const;
     actions step(const carrier_input& input, time now);
     // `error_of`: why the kernel lacks the route for a path; usually empty. Returns the paths that
     // have changed their way, or have a new error.
     std::vector<const carried_path*> take_routes(
-        const std::function<std::string(const peer_path&)>& error_of, time now);
+        const std::function<std::string(const ringd::peer_path&)>& error_of, time now);
 
     // What has come over the ring.
     void take_list(std::uint32_t from, subnet_list list);
-    probe_actions take_probe(std::uint32_t from, const peer_probe& probe, time now);
+    probe_actions take_probe(std::uint32_t from, const ringd::peer_probe& probe, time now);
     // A datagram for which peer_probe::tests_firewalls() has arrived.
-    probe_actions take_firewall_test(const peer_probe& probe, time now);
+    probe_actions take_firewall_test(const ringd::peer_probe& probe, time now);
 
     // Why the ring does not carry a lost subnet now; empty if it carries them all.
     std::string why_uncarried() const;
@@ -95,7 +96,7 @@ class peer_carrier {
     // By the peer's address.
     const std::map<net::ip_address, carried_path>& paths() const noexcept { return paths_; }
     // Those that network_watch must probe, which include the candidates.
-    const std::vector<peer_path>& probed_paths() const noexcept { return probed_; }
+    const std::vector<ringd::peer_path>& probed_paths() const noexcept { return probed_; }
     const subnet_watch& subnets() const noexcept { return subnets_; }
     const host_watch& hosts() const noexcept { return hosts_; }
     // What a host without Corosync tells the others.
@@ -107,23 +108,23 @@ class peer_carrier {
     void take_paths();
     hearer_map choose_rings(const std::vector<ring_hearer>& hearers);
     void follow_subnets(const carrier_input& input, actions& todo);
-    void compare_hosts(const snapshot& seen, const hearer_map& chosen, time now);
-    peer_facts facts_of(const carried_path& state, const corosync::link_report& links) const;
-    link_view view_of(std::uint32_t node_id, std::optional<unsigned> wanted,
-                      const corosync::link_report& links) const;
-    carried_path* find(const peer_probe& probe);
+    void compare_hosts(const sensor::snapshot& seen, const hearer_map& chosen, time now);
+    ringd::peer_facts facts_of(const carried_path& state, const corosync::link_report& links) const;
+    ringd::link_view view_of(std::uint32_t node_id, std::optional<unsigned> wanted,
+                             const corosync::link_report& links) const;
+    carried_path* find(const ringd::peer_probe& probe);
 
-    daemon_config& config_;
+    ringd::daemon_config& config_;
     std::uint64_t tokens_;
     host_watch hosts_{config_};
     node_note note_;
     subnet_watch subnets_;
-    std::vector<peer_path> learned_;  // subnets_.paths(), as last applied
-    std::vector<peer_path> probed_;
+    std::vector<ringd::peer_path> learned_;  // subnets_.paths(), as last applied
+    std::vector<ringd::peer_path> probed_;
     std::set<std::uint32_t> beating_;  // up to a second old while all is well
     std::set<std::uint32_t> doubted_;
     std::map<net::ip_address, carried_path> paths_;
     unsigned steps_ = 0;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

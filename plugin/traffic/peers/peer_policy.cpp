@@ -7,7 +7,7 @@ namespace diskhb::ringd {
 
 peer_actions peer_policy::step(const peer_facts& facts, time now) {
     // A verdict is taken right after a probe was sent, and a step may miss one.
-    const network_verdict& network = facts.network;
+    const sensor::network_verdict& network = facts.network;
     const bool has_reply =
         network.is_proven && (network.missed <= 1 || network.missed < facts_.network.missed);
     // A block that is older than the last reply does not explain a new silence.
@@ -89,11 +89,11 @@ void peer_policy::follow_ring(bool has_reply, time now) {
 }
 
 void peer_policy::follow_network(bool has_reply, time now) {
-    const network_verdict& network = facts_.network;
+    const sensor::network_verdict& network = facts_.network;
     const bool is_bad = network.is_lost() || is_unfit();
     if (phase_ == phase::switched) {
         const bool has_recovered =
-            network.answered >= answers_needed_ && network.lag < network_judge::lost_after;
+            network.answered >= answers_needed_ && network.lag < sensor::network_judge::lost_after;
         if (is_bad || !has_reply || (!has_recovered && now < confirmed_until_)) {
             return;
         }
@@ -108,7 +108,7 @@ void peer_policy::follow_network(bool has_reply, time now) {
 
 bool peer_policy::is_confirmed(time now) const noexcept {
     const unsigned missed_least =
-        std::min(missed_at_confirmation_ + outlast, network_judge::forget_after);
+        std::min(missed_at_confirmation_ + outlast, sensor::network_judge::forget_after);
     return now < confirmed_until_ &&
            (phase_ == phase::switched || is_unfit() || facts_.network.missed >= missed_least);
 }

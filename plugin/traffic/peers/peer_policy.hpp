@@ -39,7 +39,7 @@ enum class ring_ban {
 };
 
 struct peer_facts {
-    network_verdict network;
+    sensor::network_verdict network;
     bool is_avoided = false;  // network_finding::is_avoided
     ring_view ring = ring_view::absent;
     link_view link = link_view::unknown;
@@ -70,7 +70,7 @@ class peer_policy {
     using time = std::chrono::nanoseconds;
 
     // step() must be called this often. The plain numbers below count these intervals.
-    static constexpr auto step_interval = network_judge::probe_interval;
+    static constexpr auto step_interval = sensor::network_judge::probe_interval;
     // The ring is asked before the network counts as lost, so that its answer is there in time.
     static constexpr unsigned suspect_after = 3;
     static constexpr unsigned ring_probe_every = 2;
@@ -80,7 +80,7 @@ class peer_policy {
     // Replies in a row that end an outage; `steady` if it began within stable_time of a return.
     // That is short, because the ring cannot carry all that a working network can.
     static constexpr unsigned back_after = 3;
-    static constexpr unsigned steady = network_judge::steady;
+    static constexpr unsigned steady = sensor::network_judge::steady;
     static constexpr std::chrono::seconds stable_time{10};
     // Traffic that is on the ring outlasts a ban for this long, since the hosts notice the return
     // of their network one after the other.
@@ -118,7 +118,7 @@ class peer_policy {
         return facts_.ring == ring_view::absent ? ring_ban::none : facts_.ban;
     }
     unfitness why_unfit() const noexcept;
-    const network_verdict& verdict() const noexcept { return facts_.network; }
+    const sensor::network_verdict& verdict() const noexcept { return facts_.network; }
 
   private:
     enum class phase {

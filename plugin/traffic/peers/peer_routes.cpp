@@ -84,20 +84,20 @@ std::vector<net::routing_rule> rules_for(const std::vector<peer_path>& paths,
     return rules;
 }
 
-kernel_wish peer_routes::wish_for(need wanted) {
+firewall::kernel_wish peer_routes::wish_for(need wanted) {
     // Every host has an address, so an empty list means that the kernel has not answered.
     if (const auto present = kernel_.addresses(); !present.empty()) {
         add_own_floating(wanted, present);
         floating_ = std::move(wanted.floating);
     }
     // Even without a route: the other node may switch first.
-    kernel_wish wish{.accepting = {wanted.interface_index}, .routes = routes_for(wanted)};
+    firewall::kernel_wish wish{.accepting = {wanted.interface_index}, .routes = routes_for(wanted)};
     // A network manager removes the addresses of an interface that has lost its carrier, and the
     // kernel then neither sends nor accepts their packets. And a rule that masquerades takes the
     // address of the outgoing interface. An entry of peer_addresses that this host has never had
     // may be a mistake, and another host's. Floating addresses are left to the cluster manager.
     for (const auto& path : wanted.on_ring) {
-        const held_address held{wanted.interface_index, path.source};
+        const firewall::held_address held{wanted.interface_index, path.source};
         if ((path.link || path.origin == path_origin::found || homes_.contains(path.source)) &&
             std::ranges::count(wish.addresses, held) == 0) {
             wish.addresses.push_back(held);

@@ -35,7 +35,7 @@ class peer_routes {
     // Only reads from `kernel`.
     explicit peer_routes(net::netlink& kernel) : kernel_(kernel) {}
 
-    kernel_wish wish_for(need wanted);
+    firewall::kernel_wish wish_for(need wanted);
     // Of all nodes, as in the last wish.
     const floating_map& floating() const noexcept { return floating_; }
 

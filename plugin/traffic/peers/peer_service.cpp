@@ -36,15 +36,15 @@ constexpr const char* misleading_text =
     "answers probes, but Corosync has recently reached it only over a ring (check the members of "
     "the bond, and that the firewalls accept Corosync's ports)";
 
-peer_carrier::time peers_now() { return peer_carrier::time(steady_ns()); }
+traffic::peer_carrier::time peers_now() { return traffic::peer_carrier::time(steady_ns()); }
 
 std::string subnets_file(const daemon_config& config) {
     return std::filesystem::path(config.control_socket).replace_filename("diskhbd.subnets");
 }
 
-std::string loss_text(const peer_policy& policy, const flow_verdict& flow) {
+std::string loss_text(const peer_policy& policy, const sensor::flow_verdict& flow) {
     constexpr const char* unreliable = "does not answer reliably over the network";
-    const network_verdict& verdict = policy.verdict();
+    const sensor::network_verdict& verdict = policy.verdict();
     switch (policy.why_unfit()) {
         case unfitness::misleading:
             return misleading_text;
@@ -56,7 +56,7 @@ std::string loss_text(const peer_policy& policy, const flow_verdict& flow) {
                 return fmt::format("{}, which drops packets of {} bytes, but not small ones",
                                    unreliable, verdict.dropped_bytes);
             }
-            return fmt::format("{}, which {}", unreliable, fault_text(flow));
+            return fmt::format("{}, which {}", unreliable, sensor::fault_text(flow));
         case unfitness::none:
             break;
     }
@@ -80,7 +80,7 @@ bool has_stopped(const statistics& ring, std::uint32_t node_id) {
 }
 
 std::string route_error_text(const peer_path& path, int error) {
-    if (error == reconciler::bypassed) {
+    if (error == traffic::reconciler::bypassed) {
         return fmt::format(
             "a routing rule of another program takes precedence; see ip rule and ip -6 rule, and "
             "give it a priority number greater than {}",
@@ -94,8 +94,9 @@ std::string route_error_text(const peer_path& path, int error) {
 
 }  // namespace
 
-peer_service::peer_service(boost::asio::io_context& loop, daemon_config& config, ring_traffic& ring,
-                           path_service& choice, const sensor& network, reconciler& shared,
+peer_service::peer_service(boost::asio::io_context& loop, daemon_config& config,
+                           traffic::ring_traffic& ring, paths::path_service& choice,
+                           const sensor::sensor& network, traffic::reconciler& shared,
                            net::netlink& kernel, spdlog::logger& log)
     : config_(config),
       ring_(ring),
@@ -108,7 +109,7 @@ peer_service::peer_service(boost::asio::io_context& loop, daemon_config& config,
       inbox_(loop, peer_messages_most,
              [this](std::uint32_t from, auto bytes) { on_ring_probe(from, bytes); }) {}
 
-void peer_service::add_spare(ring_traffic& ring) {
+void peer_service::add_spare(traffic::ring_traffic& ring) {
     ring.deliver_peers_to(ring_);
     rings_.push_back(&ring);
 }
@@ -126,8 +127,8 @@ void peer_service::take_paths() {
     want_routes();
 }
 
-carrier_input peer_service::read() {
-    carrier_input input{
+traffic::carrier_input peer_service::read() {
+    traffic::carrier_input input{
         sensor_.latest(),
         {},
         choice_.shut_out(),
@@ -139,7 +140,7 @@ carrier_input peer_service::read() {
 }
 
 void peer_service::tick() {
-    carrier_input input = read();
+    traffic::carrier_input input = read();
     const bool chooses_rings = carrier_.needs_hearers(input.seen);
     for (std::size_t ring = 0; chooses_rings && ring < rings_.size(); ++ring) {
         for (const auto& peer : rings_[ring]->engine().statistics().peers) {
@@ -155,7 +156,7 @@ void peer_service::tick() {
         }
     }
     if (config_.paths.has_host_list()) {
-        for (ring_traffic* const ring : rings_) {
+        for (traffic::ring_traffic* const ring : rings_) {
             ring->ring().set_note(carrier_.note());
         }
     }
@@ -172,7 +173,7 @@ void peer_service::tick() {
     choice_.take_carried(std::move(carried));
 }
 
-void peer_service::act(const subnet_actions& todo) {
+void peer_service::act(const traffic::subnet_actions& todo) {
     for (const auto& [to, list] : todo.lists) {
         (void)ring_.way_to(to).submit_daemon_message(to, packet_type::control, daemon_topic::routes,
                                                      encode(list));
@@ -196,32 +197,32 @@ void peer_service::act(const subnet_actions& todo) {
             std::ranges::copy(volume_paths(ring.roles), std::back_inserter(volumes));
         }
         scope_job_.start([volumes, links = *todo.survey_scope, host] {
-            return survey_scope(volumes, *host, links);
+            return traffic::survey_scope(volumes, *host, links);
         });
     }
     if (todo.survey_filters) {
         filter_job_.start(
             [asked = *todo.survey_filters, host, ring = ring_.config().route_interface] {
-                return survey_filters(asked, *host, ring);
+                return traffic::survey_filters(asked, *host, ring);
             });
     }
 }
 
-void peer_service::act(const peer_carrier::actions& todo) {
+void peer_service::act(const traffic::peer_carrier::actions& todo) {
     if (todo.has_new_paths) {
         take_paths();
     }
     for (const auto& [path, probe] : todo.probes) {
         send_over_ring(*path, probe);
     }
-    for (const carried_path* const state : todo.cut_off) {
+    for (const traffic::carried_path* const state : todo.cut_off) {
         log_change(*state);
     }
     has_to_route_ |= todo.has_to_route;
     if (has_to_route_) {
-        reconciler_.doubt(reconciler::owner::peers);
+        reconciler_.doubt(traffic::reconciler::owner::peers);
     }
-    if (++ticks_ % peer_carrier::steps_per_upkeep == 0) {
+    if (++ticks_ % traffic::peer_carrier::steps_per_upkeep == 0) {
         if (std::exchange(checked_changes_, reconciler_.changes()) != reconciler_.changes()) {
             ring_.check_route_interface();
         }
@@ -239,16 +240,16 @@ void peer_service::on_firewall_test(const peer_probe& probe) {
 }
 
 void peer_service::on_ring_probe(std::uint32_t from, std::span<const std::byte> bytes) {
-    if (auto list = parse_subnet_list(bytes)) {
+    if (auto list = traffic::parse_subnet_list(bytes)) {
         carrier_.take_list(from, std::move(*list));
     }
     const auto probe = parse_peer_probe(bytes);
-    const auto todo =
-        probe ? carrier_.take_probe(from, *probe, peers_now()) : peer_carrier::probe_actions();
+    const auto todo = probe ? carrier_.take_probe(from, *probe, peers_now())
+                            : traffic::peer_carrier::probe_actions();
     if (todo.path == nullptr) {
         return;
     }
-    if (auto claim = parse_claim(bytes.subspan(peer_probe_bytes), probe->source.family)) {
+    if (auto claim = traffic::parse_claim(bytes.subspan(peer_probe_bytes), probe->source.family)) {
         has_to_route_ |= claims_.take(*todo.path, std::move(*claim), peers_now());
     }
     if (todo.injects) {
@@ -263,7 +264,7 @@ void peer_service::on_ring_probe(std::uint32_t from, std::span<const std::byte> 
 void peer_service::send_over_ring(const peer_path& path, const peer_probe& probe) {
     const auto head = encode(probe);
     std::vector<std::byte> message(head.begin(), head.end());
-    append_claim(floating_of(routes_.floating(), path.source), message);
+    traffic::append_claim(floating_of(routes_.floating(), path.source), message);
     (void)ring_.way_to(path.node_id)
         .submit_daemon_message(path.node_id, packet_type::control, daemon_topic::peers, message);
 }
@@ -288,7 +289,7 @@ void peer_service::want_routes() {
     if (!wanted.on_ring.empty()) {
         wish.routed = {ring_.config().route_interface};
     }
-    reconciler_.want(reconciler::owner::peers, std::move(wish));
+    reconciler_.want(traffic::reconciler::owner::peers, std::move(wish));
     ring_.peers().set(wanted.all, wanted.network_ports, routes_.floating());
 }
 
@@ -298,12 +299,13 @@ void peer_service::follow_routes() {
                                                net::peer_table_id);
         return error == 0 ? std::string() : route_error_text(path, error);
     };
-    for (const carried_path* const state : carrier_.take_routes(route_error, peers_now())) {
+    for (const traffic::carried_path* const state :
+         carrier_.take_routes(route_error, peers_now())) {
         log_change(*state);
     }
 }
 
-void peer_service::log_change(const carried_path& state) {
+void peer_service::log_change(const traffic::carried_path& state) {
     const auto who = peer_text(state.path);
     const auto loss = loss_text(state.policy, state.found.flow);
     if (state.is_on_ring) {
@@ -331,7 +333,7 @@ void peer_service::log_change(const carried_path& state) {
     }
 }
 
-std::string peer_service::error_of(const carried_path& state) const {
+std::string peer_service::error_of(const traffic::carried_path& state) const {
     if (!state.route_error.empty()) {
         return state.route_error;
     }
@@ -360,7 +362,7 @@ control::peers_status peer_service::report() const {
                                  {},
                                  config_.unresolved};
     for (const auto& path : config_.peers.paths) {
-        const carried_path& state = carrier_.paths().at(path.address);
+        const traffic::carried_path& state = carrier_.paths().at(path.address);
         const peer_traffic& traffic = ring_.peers().traffic(path.address);
         auto& one = status.paths.emplace_back();
         one.node = path.node_id;
@@ -371,7 +373,8 @@ control::peers_status peer_service::report() const {
         one.way = state.is_on_ring ? "ring" : "network";
         one.network_answers = state.policy.network_answers();
         one.changes = state.changes;
-        const auto since = state.changes == 0 ? peer_carrier::time(0) : peers_now() - state.since;
+        const auto since =
+            state.changes == 0 ? traffic::peer_carrier::time(0) : peers_now() - state.since;
         one.since_ms = std::chrono::duration<double, std::milli>(since).count();
         one.packets_sent = traffic.sent.packets;
         one.bytes_sent = traffic.sent.bytes;

@@ -26,12 +26,12 @@ namespace diskhb::ringd {
 class peer_service {
   public:
     // `ring` is the one that config.peers names. All arguments must outlive the use of the service.
-    peer_service(boost::asio::io_context& loop, daemon_config& config, ring_traffic& ring,
-                 path_service& choice, const sensor& network, reconciler& shared,
-                 net::netlink& kernel, spdlog::logger& log);
+    peer_service(boost::asio::io_context& loop, daemon_config& config, traffic::ring_traffic& ring,
+                 paths::path_service& choice, const sensor::sensor& network,
+                 traffic::reconciler& shared, net::netlink& kernel, spdlog::logger& log);
 
     // A further ring, for when the first does not reach a node. Call before either starts.
-    void add_spare(ring_traffic& ring);
+    void add_spare(traffic::ring_traffic& ring);
     void start() { take_config(); }
     // Call every peer_policy::step_interval, after the sensor's step.
     void tick();
@@ -49,30 +49,30 @@ class peer_service {
     control::peers_status report() const;
 
   private:
-    carrier_input read();
-    void act(const subnet_actions& todo);
-    void act(const peer_carrier::actions& todo);
+    traffic::carrier_input read();
+    void act(const traffic::subnet_actions& todo);
+    void act(const traffic::peer_carrier::actions& todo);
     void take_paths();
     void on_ring_probe(std::uint32_t from, std::span<const std::byte> bytes);
     void send_over_ring(const peer_path& path, const peer_probe& probe);
     void want_routes();
     void follow_routes();
-    std::string error_of(const carried_path& state) const;
-    void log_change(const carried_path& state);
+    std::string error_of(const traffic::carried_path& state) const;
+    void log_change(const traffic::carried_path& state);
 
     daemon_config& config_;
-    ring_traffic& ring_;
-    path_service& choice_;
-    std::vector<ring_traffic*> rings_{&ring_};
+    traffic::ring_traffic& ring_;
+    paths::path_service& choice_;
+    std::vector<traffic::ring_traffic*> rings_{&ring_};
     spdlog::logger& log_;
     peer_routes routes_;
-    reconciler& reconciler_;
-    floating_claims claims_;
-    const sensor& sensor_;
-    peer_carrier carrier_;
+    traffic::reconciler& reconciler_;
+    traffic::floating_claims claims_;
+    const sensor::sensor& sensor_;
+    traffic::peer_carrier carrier_;
     std::optional<net::neighbour_socket> arp_;
-    background_job<subnet_scope> scope_job_{"dhb-subnets"};
-    background_job<filter_verdicts> filter_job_{"dhb-filters"};
+    sensor::background_job<traffic::subnet_scope> scope_job_{"dhb-subnets"};
+    sensor::background_job<traffic::filter_verdicts> filter_job_{"dhb-filters"};
     std::uint64_t checked_changes_ = 0;
     bool has_to_route_ = false;
     unsigned ticks_ = 0;

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 namespace {
 
@@ -165,7 +165,7 @@ shared_subnets::actions shared_subnets::step(const std::set<std::uint32_t>& beat
     }
     for (auto& [address, pair] : pairs_) {
         if (beating.contains(pair.node_id) && is_arp_due(pair, is_calm)) {
-            pair.arp_missed = std::min(pair.arp_missed + 1, network_judge::lost_after);
+            pair.arp_missed = std::min(pair.arp_missed + 1, sensor::network_judge::lost_after);
             todo.ask_by_arp.push_back(address);
         }
         ++pair.age;
@@ -173,4 +173,4 @@ shared_subnets::actions shared_subnets::step(const std::set<std::uint32_t>& beat
     return todo;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -10,7 +10,7 @@
 #include "plugin/sensor/network_judge.hpp"
 #include "plugin/traffic/peers/own_subnets.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 // Subnets that only look alike, such as those of containers, stay at `none`.
 enum class subnet_proof {
@@ -29,7 +29,7 @@ struct shared_subnet {
     unsigned age = 0;
 
     bool is_silent() const noexcept {
-        return proof == subnet_proof::arp && arp_missed >= network_judge::lost_after;
+        return proof == subnet_proof::arp && arp_missed >= sensor::network_judge::lost_after;
     }
 };
 
@@ -91,4 +91,4 @@ class shared_subnets {
     std::uint64_t revision_ = 1;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -5,7 +5,7 @@
 
 #include "base/bytes.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 namespace {
 
@@ -77,4 +77,4 @@ std::optional<subnet_list> parse_subnet_list(std::span<const std::byte> bytes) {
     return list;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

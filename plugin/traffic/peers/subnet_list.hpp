@@ -12,7 +12,7 @@
 
 #include "plugin/net/netlink.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 inline constexpr std::size_t subnets_most = 64;
 
@@ -41,4 +41,4 @@ bool is_subnet_list(std::span<const std::byte> bytes) noexcept;
 // Returns nullopt unless the bytes are a whole list. Leaves out entries that are not valid.
 std::optional<subnet_list> parse_subnet_list(std::span<const std::byte> bytes);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -16,7 +16,7 @@
 #include "plugin/net/floating.hpp"
 #include "plugin/volume/volume_interfaces.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 namespace {
 
@@ -66,12 +66,12 @@ void add_legacy_tables(const std::string& family, daemon::firewall& found) {
 
 // A host without a firewall needs no program.
 daemon::firewall firewall_of_host() {
-    const auto chains = chain_reader().chains();
+    const auto chains = firewall::chain_reader().chains();
     const auto is_foreign = [](const auto& each) { return !each.table.starts_with("diskhb_"); };
     const bool has_rules = !chains || std::ranges::any_of(*chains, is_foreign) ||
                            !content_of("/proc/net/ip_tables_names").empty() ||
                            !content_of("/proc/net/ip6_tables_names").empty();
-    daemon::firewall found = has_rules ? daemon::read_firewall() : daemon::firewall();
+    daemon::firewall found = has_rules ? firewall::read_firewall() : daemon::firewall();
     add_legacy_tables("ip", found);
     add_legacy_tables("ip6", found);
     return found;
@@ -102,7 +102,8 @@ std::string evasion_on(const std::string& interface, const net::host_ports& host
         return {};
     }
     net::netlink kernel;
-    const auto filter = evaded_filter(kernel, host, link->index, packet_entry::ring);
+    const auto filter =
+        firewall::evaded_filter(kernel, host, link->index, firewall::packet_entry::ring);
     return filter.empty() ? "" : "packets on the ring would evade " + filter;
 }
 
@@ -127,7 +128,7 @@ std::set<net::ip_address> tunnel_ends_in(const std::string& text) {
 subnet_scope survey_scope(const std::vector<std::string>& volumes, const net::host_ports& host,
                           const std::set<net::ip_address>& links) {
     net::netlink kernel;
-    subnet_scope scope{daemon::interfaces_to(volumes, kernel), {}};
+    subnet_scope scope{volume::interfaces_to(volumes, kernel), {}};
     for (const net::interface_address& each : host.addresses) {
         if (!links.contains(each.address)) {
             continue;
@@ -149,7 +150,7 @@ filter_verdicts survey_filters(const std::vector<surveyed_path>& paths, const ne
     std::map<net::ip_address, std::string> drops;  // by our address, as the check does
     filter_verdicts all;
     for (const surveyed_path& each : paths) {
-        const peer_path& path = each.path;
+        const ringd::peer_path& path = each.path;
         if (!drops.contains(path.source)) {
             const auto found = daemon::firewall_obstacles(
                 rules.tables, {each.interface, path.source, path.address}, ring_interface);
@@ -161,7 +162,7 @@ filter_verdicts survey_filters(const std::vector<surveyed_path>& paths, const ne
                 ? daemon::firewall_block(rules.tables, {each.interface, path.source, path.address},
                                          ring_interface)
                 : drops[path.source];
-        if (path.origin == path_origin::configured) {
+        if (path.origin == ringd::path_origin::configured) {
             continue;
         }
         if (!evaded.contains(each.interface)) {
@@ -174,4 +175,4 @@ filter_verdicts survey_filters(const std::vector<surveyed_path>& paths, const ne
     return all;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -9,7 +9,7 @@
 #include "plugin/config/peer_config.hpp"
 #include "plugin/net/ports.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 struct subnet_scope {
     // Interfaces that lead to the volume, or lie under a tunnel with a link of Corosync.
@@ -29,7 +29,7 @@ struct filter_verdict {
     std::string drops{};  // the reverse
 };
 struct surveyed_path {
-    peer_path path;
+    ringd::peer_path path;
     std::string interface;
 };
 // By the other node's address.
@@ -37,4 +37,4 @@ using filter_verdicts = std::map<net::ip_address, filter_verdict>;
 filter_verdicts survey_filters(const std::vector<surveyed_path>& paths, const net::host_ports& host,
                                const std::string& ring_interface);
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

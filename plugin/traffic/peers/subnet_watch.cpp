@@ -7,7 +7,7 @@
 #include <sstream>
 #include <utility>
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 namespace {
 
@@ -17,7 +17,7 @@ constexpr unsigned steps_between_surveys = 5;
 
 }  // namespace
 
-subnet_watch::subnet_watch(const daemon_config& config, const std::string& record)
+subnet_watch::subnet_watch(const ringd::daemon_config& config, const std::string& record)
     : config_(config), filters_age_(steps_between_surveys) {
     remember(record);
     look_at_host();
@@ -29,7 +29,7 @@ void subnet_watch::take_config() {
     look_at_host();
 }
 
-void subnet_watch::take_ring_probe(std::uint32_t from, const peer_probe& probe) {
+void subnet_watch::take_ring_probe(std::uint32_t from, const ringd::peer_probe& probe) {
     const auto pair = shared_.all().find(probe.source);
     if (!probe.is_reply && pair != shared_.all().end() && pair->second.node_id == from &&
         pair->second.source == probe.target) {
@@ -37,7 +37,7 @@ void subnet_watch::take_ring_probe(std::uint32_t from, const peer_probe& probe) 
     }
 }
 
-subnet_actions subnet_watch::step(const snapshot& seen, const subnet_input& input,
+subnet_actions subnet_watch::step(const sensor::snapshot& seen, const subnet_input& input,
                                   const std::set<std::uint32_t>& beating,
                                   const std::set<std::uint32_t>& doubted) {
     has_new_doubt_ |= doubted_.empty() && !doubted.empty();
@@ -78,8 +78,8 @@ void subnet_watch::look_at_host() {
     shared_subnets::surroundings around;
     around.configured = {config_.cluster_addresses.begin(), config_.cluster_addresses.end()};
     std::set<net::ip_address> sources;
-    for (const peer_path& path : config_.peers.paths) {
-        if (path.origin == path_origin::configured) {
+    for (const ringd::peer_path& path : config_.peers.paths) {
+        if (path.origin == ringd::path_origin::configured) {
             sources.insert(path.source);
             around.configured.insert({path.source, path.address});
         }
@@ -108,7 +108,7 @@ void subnet_watch::look_at_host() {
     }
 }
 
-void subnet_watch::follow_probes(const snapshot& seen) {
+void subnet_watch::follow_probes(const sensor::snapshot& seen) {
     for (const auto& [address, found] : seen.peers->addresses) {
         const auto pair = shared_.all().find(address);
         if (found.verdict.is_proven && pair != shared_.all().end() &&
@@ -121,15 +121,15 @@ void subnet_watch::follow_probes(const snapshot& seen) {
 
 // A node without `peers` names no address, and reports a network only if it has clients. So any
 // neighbour in a subnet may be that node.
-void subnet_watch::guess_subnets(const snapshot& seen) {
+void subnet_watch::guess_subnets(const sensor::snapshot& seen) {
     const bool has_mute_node = std::ranges::any_of(
         beating_, [&](std::uint32_t node_id) { return shared_.list_of(node_id) == nullptr; });
     if (!has_mute_node && guessed_.empty()) {
         return;
     }
     std::set<std::string> configured;
-    for (const peer_path& path : config_.peers.paths) {
-        if (path.origin == path_origin::configured && interfaces_.contains(path.source)) {
+    for (const ringd::peer_path& path : config_.peers.paths) {
+        if (path.origin == ringd::path_origin::configured && interfaces_.contains(path.source)) {
             configured.insert(interfaces_.at(path.source));
         }
     }
@@ -138,7 +138,7 @@ void subnet_watch::guess_subnets(const snapshot& seen) {
         if (each.is_inner || configured.contains(each.interface)) {
             continue;
         }
-        const network_facts* const facts = seen.network(each.interface);
+        const sensor::network_facts* const facts = seen.network(each.interface);
         const bool works = facts != nullptr && facts->has_carrier && !is_lost(facts->view.state) &&
                            (facts->is_lit_elsewhere || !facts->is_shared);
         const auto is_there = [&](const net::neighbour_entry& one) {
@@ -189,7 +189,7 @@ void subnet_watch::follow_scope(const subnet_input& input, subnet_actions& todo)
     // At a boot, the volume and the tunnel may come later than diskhbd.
     scope_due_in_ = beating_.empty() || !scope_ ? steps_per_survey / 10 : steps_per_survey;
     auto& links = todo.survey_scope.emplace();
-    for (const peer_path& path : config_.peers.paths) {
+    for (const ringd::peer_path& path : config_.peers.paths) {
         if (path.link) {
             links.insert(path.source);
         }
@@ -211,29 +211,29 @@ void subnet_watch::follow_filters(const subnet_input& input, subnet_actions& tod
     has_new_doubt_ = false;
     surveyed_ = config_.peers.paths;
     auto& asked = todo.survey_filters.emplace();
-    for (const peer_path& path : surveyed_) {
+    for (const ringd::peer_path& path : surveyed_) {
         if (const auto found = interfaces_.find(path.source); found != interfaces_.end()) {
             asked.push_back({path, found->second});
         }
     }
 }
 
-const std::vector<peer_path>& subnet_watch::paths() const {
+const std::vector<ringd::peer_path>& subnet_watch::paths() const {
     if (std::exchange(paths_revision_, shared_.revision()) == shared_.revision()) {
         return paths_;
     }
     paths_.clear();
     for (const auto& [address, pair] : shared_.all()) {
-        paths_.push_back(
-            {pair.node_id, name_of(pair.node_id), pair.source, address, std::nullopt,
-             pair.proof == subnet_proof::probe ? path_origin::found : path_origin::candidate});
+        paths_.push_back({pair.node_id, name_of(pair.node_id), pair.source, address, std::nullopt,
+                          pair.proof == subnet_proof::probe ? ringd::path_origin::found
+                                                            : ringd::path_origin::candidate});
     }
     return paths_;
 }
 
-filter_verdict subnet_watch::verdict_on(const peer_path& path) const {
+filter_verdict subnet_watch::verdict_on(const ringd::peer_path& path) const {
     const auto found = filters_.find(path.address);
-    if (path.origin == path_origin::configured) {
+    if (path.origin == ringd::path_origin::configured) {
         return {"", found == filters_.end() ? "" : found->second.drops};
     }
     if (!scope_ || found == filters_.end()) {
@@ -248,7 +248,7 @@ filter_verdict subnet_watch::verdict_on(const peer_path& path) const {
 
 std::vector<std::string> subnet_watch::uncovered(bool only_lost) const {
     std::vector<std::string> texts;
-    for (const peer_path& path : paths()) {
+    for (const ringd::peer_path& path : paths()) {
         const shared_subnet& pair = shared_.all().at(path.address);
         if (pair.proof == subnet_proof::arp && beating_.contains(pair.node_id) &&
             (!only_lost || pair.is_silent())) {
@@ -286,7 +286,7 @@ void subnet_watch::add_uncovered_of(std::uint32_t node_id, bool only_lost,
     }
 }
 
-std::string subnet_watch::text_of(const peer_path& path) const {
+std::string subnet_watch::text_of(const ringd::peer_path& path) const {
     const own_subnet* const own = own_at(path.source);
     return fmt::format(
         "{} to node {} ({}) at {}",
@@ -345,4 +345,4 @@ std::string subnet_watch::name_of(std::uint32_t node_id) const {
     return found == config_.nodes.end() ? "" : found->name;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -10,7 +10,7 @@
 #include "plugin/traffic/peers/shared_subnets.hpp"
 #include "plugin/traffic/peers/subnet_survey.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 // What has come of the actions since the last step.
 struct subnet_input {
@@ -41,7 +41,7 @@ struct subnet_actions {
 class subnet_watch {
   public:
     // The configuration must outlive the watch. `record`: see subnet_actions.
-    subnet_watch(const daemon_config& config, const std::string& record);
+    subnet_watch(const ringd::daemon_config& config, const std::string& record);
 
     // The nodes or the configured paths may have changed.
     void take_config();
@@ -49,27 +49,27 @@ class subnet_watch {
         shared_.take_list(from, std::move(list));
     }
     // A node probes over the ring only where it has reached us, which this node may have forgotten.
-    void take_ring_probe(std::uint32_t from, const peer_probe& probe);
+    void take_ring_probe(std::uint32_t from, const ringd::peer_probe& probe);
     // `doubted`: the beating nodes to which a configured network is in doubt.
-    subnet_actions step(const snapshot& seen, const subnet_input& input,
+    subnet_actions step(const sensor::snapshot& seen, const subnet_input& input,
                         const std::set<std::uint32_t>& beating,
                         const std::set<std::uint32_t>& doubted);
 
     // For the surveys: the last tables that the kernel has given.
     std::shared_ptr<const net::host_network> host() const noexcept { return host_; }
     // Those that are found, and the candidates.
-    const std::vector<peer_path>& paths() const;
-    filter_verdict verdict_on(const peer_path& path) const;
+    const std::vector<ringd::peer_path>& paths() const;
+    filter_verdict verdict_on(const ringd::peer_path& path) const;
     // The subnets that paths() does not cover although the nodes may share them, in words: those
     // that look lost now, or all.
     std::vector<std::string> uncovered(bool only_lost) const;
     // "10.1.0.0/24 to node 2 (n2) at 10.1.0.2"
-    std::string text_of(const peer_path& path) const;
+    std::string text_of(const ringd::peer_path& path) const;
 
   private:
     void look_at_host();
-    void follow_probes(const snapshot& seen);
-    void guess_subnets(const snapshot& seen);
+    void follow_probes(const sensor::snapshot& seen);
+    void guess_subnets(const sensor::snapshot& seen);
     void ask_by_arp(const std::vector<net::ip_address>& addresses, const subnet_input& input,
                     subnet_actions& todo);
     void follow_scope(const subnet_input& input, subnet_actions& todo);
@@ -81,7 +81,7 @@ class subnet_watch {
     const own_subnet* own_at(const net::ip_address& address) const;
     std::string name_of(std::uint32_t node_id) const;
 
-    const daemon_config& config_;
+    const ringd::daemon_config& config_;
     std::shared_ptr<const net::host_network> host_;
     own_subnets own_;
     shared_subnets shared_;
@@ -95,14 +95,14 @@ class subnet_watch {
     std::optional<subnet_scope> scope_;
     unsigned scope_due_in_ = 0;
     filter_verdicts filters_;
-    std::vector<peer_path> surveyed_;
+    std::vector<ringd::peer_path> surveyed_;
     unsigned filters_age_;
     bool has_new_doubt_ = false;
     std::string written_;
     // These follow shared_subnets::revision().
     std::uint64_t written_revision_ = 0;
     mutable std::uint64_t paths_revision_ = 0;
-    mutable std::vector<peer_path> paths_;
+    mutable std::vector<ringd::peer_path> paths_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

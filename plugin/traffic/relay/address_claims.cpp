@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/traffic/relay/address_claims.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 namespace {
 
 using namespace std::chrono_literals;
@@ -269,4 +269,4 @@ std::set<net::ip_address> address_claims::taken() const {
     return all;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -13,7 +13,7 @@
 #include "plugin/net/probe_senders.hpp"
 #include "plugin/traffic/relay/relay_policy.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 // Limits ARP and neighbour discovery: a switch that inspects ARP disables a port that sends too
 // much of it. No I/O; not thread-safe.
@@ -131,4 +131,4 @@ class address_claims {
     std::map<std::pair<net::mac_address, net::ip_address>, time> asked_at_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -9,7 +9,7 @@
 #include "plugin/net/udp_packet.hpp"
 #include "plugin/traffic/relay/next_hops.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 void cut_ports::set(int index, cut_port port) {
     auto shared = std::make_shared<const cut_port>(std::move(port));
@@ -86,4 +86,4 @@ void cut_ports::forget_paths() {
     path_mtus_.clear();
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

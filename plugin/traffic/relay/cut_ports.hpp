@@ -7,7 +7,7 @@
 #include "plugin/traffic/relay/port_inlet.hpp"
 #include "plugin/traffic/relay/relay_link.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 struct cut_port {
     std::uint32_t neighbour = 0;
@@ -49,4 +49,4 @@ class cut_ports {
     packet_sender sender_ = ring_.make_sender();
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -16,7 +16,7 @@
 #include "plugin/net/raw_io.hpp"
 #include "plugin/ring/tun_device.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 namespace {
 
 using socket_filter = std::vector<sock_filter>;
@@ -168,7 +168,7 @@ void lent_port::transmit(const net::mac_address& to, std::span<const std::byte> 
                          const net::offload_header& offloads) const {
     const auto header =
         net::ethernet_header(to, port_.mac, static_cast<net::ip_family>(packet.front() >> 4));
-    (void)write_offloaded(data_, offloads, {header, packet});
+    (void)ringd::write_offloaded(data_, offloads, {header, packet});
 }
 
 void lent_port::on_speech(std::span<const std::byte> frame) {
@@ -231,4 +231,4 @@ bool lent_port::send(std::uint32_t from, ring_datagram datagram) {
     return true;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

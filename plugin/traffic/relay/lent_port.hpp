@@ -10,7 +10,7 @@
 #include "plugin/traffic/relay/next_hops.hpp"
 #include "plugin/traffic/relay/relay_link.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 class lent_port {
   public:
@@ -55,8 +55,8 @@ class lent_port {
 
     std::vector<std::byte> stray_;  // these two belong to data_reader_
     packet_sender sender_;
-    tun_reader speech_reader_;
-    tun_reader data_reader_;
+    ringd::tun_reader speech_reader_;
+    ringd::tun_reader data_reader_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

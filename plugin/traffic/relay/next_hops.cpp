@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/traffic/relay/next_hops.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 namespace {
 
 // Clients behind a router must leave room for the router.
@@ -96,4 +96,4 @@ std::optional<net::ip_address> next_hop_to(const net::ip_address& destination,
     return best->gateway.value_or(destination);
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

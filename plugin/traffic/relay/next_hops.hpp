@@ -5,7 +5,7 @@
 
 #include "plugin/traffic/relay/address_claims.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 class next_hops {
   public:
@@ -45,4 +45,4 @@ class next_hops {
 std::optional<net::ip_address> next_hop_to(const net::ip_address& destination,
                                            const std::vector<net::prefix_route>& routes) noexcept;
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

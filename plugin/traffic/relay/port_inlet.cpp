@@ -16,7 +16,7 @@
 #include "plugin/net/neighbour_packet.hpp"
 #include "plugin/ring/tun_device.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 namespace {
 
 // return bpf_redirect(the last four bytes of the frame, BPF_F_INGRESS). To IP, they are padding.
@@ -53,7 +53,7 @@ void give_up_bpf() {
 }  // namespace
 
 port_inlet::port_inlet(const std::string& ring_interface)
-    : name_(route_interface_of(ring_interface)) {
+    : name_(ringd::route_interface_of(ring_interface)) {
     name_.back() = 'n';
     try {
         set_up();
@@ -72,7 +72,7 @@ void port_inlet::set_up() {
                         "CAP_BPF, which a container must allow too",
                         std::generic_category().message(errno)));
     }
-    tap_ = open_tun(name_, false, tun_layer::offloaded_ethernet);
+    tap_ = ringd::open_tun(name_, false, ringd::tun_layer::offloaded_ethernet);
     net::netlink kernel;
     net::link_info link;
     (void)kernel.find_link(name_, link);
@@ -94,8 +94,8 @@ void port_inlet::deliver(int port_index, const net::mac_address& to, const net::
     const auto header =
         net::ethernet_header(to, from, static_cast<net::ip_family>(packet.bytes.front() >> 4));
     const std::uint32_t port = htonl(static_cast<std::uint32_t>(port_index));
-    (void)write_offloaded(tap_, packet.offloads,
-                          {header, packet.bytes, std::as_bytes(std::span(&port, 1))});
+    (void)ringd::write_offloaded(tap_, packet.offloads,
+                                 {header, packet.bytes, std::as_bytes(std::span(&port, 1))});
 }
 
 std::string port_inlet::obstacle(net::netlink& kernel, const net::host_ports& host,
@@ -110,12 +110,13 @@ std::string port_inlet::obstacle(net::netlink& kernel, const net::host_ports& ho
     if (!port.up) {
         return "it was taken down; set it up";
     }
-    const auto filter = evaded_filter(kernel, host, port_index, packet_entry::port);
+    const auto filter =
+        firewall::evaded_filter(kernel, host, port_index, firewall::packet_entry::port);
     return filter.empty()
                ? ""
                : "relayed packets would evade " + filter + "; see /usr/share/doc/diskhb/relay.md";
 }
 
-void port_inlet::release() const noexcept { release_tun(tap_); }
+void port_inlet::release() const noexcept { ringd::release_tun(tap_); }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

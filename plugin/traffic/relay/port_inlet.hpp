@@ -8,7 +8,7 @@
 #include "plugin/net/offload.hpp"
 #include "plugin/net/ports.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 class port_inlet {
   public:
@@ -33,4 +33,4 @@ class port_inlet {
     std::string error_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -5,7 +5,7 @@
 #include "plugin/traffic/relay/next_hops.hpp"
 #include "plugin/traffic/relay/relay_scope.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 namespace {
 
 constexpr unsigned steps_per_filter_check = 20;
@@ -15,7 +15,7 @@ constexpr int arp_of_all = 7;
 constexpr int arp_per_witness = 3;
 constexpr int arp_on_return = 3;
 
-bool is_on_link(const net::ip_address& address, const network_facts& port) {
+bool is_on_link(const net::ip_address& address, const sensor::network_facts& port) {
     return address.is_routable_unicast() && next_hop_to(address, port.routes) == address;
 }
 
@@ -23,7 +23,7 @@ bool is_on_link(const net::ip_address& address, const network_facts& port) {
 
 // Never one that the host has withdrawn: the firewall's rules for the port may have gone with it.
 // Nor a tentative one: the host would take its announcement for a duplicate, and disable it.
-std::vector<net::ip_address> addresses_to_relay(const network_facts& port) {
+std::vector<net::ip_address> addresses_to_relay(const sensor::network_facts& port) {
     std::vector<net::ip_address> all = port.addresses;
     std::erase_if(all, [&](const auto& each) {
         return !each.is_routable_unicast() || port.tentative.contains(each);
@@ -35,9 +35,10 @@ std::vector<net::ip_address> addresses_to_relay(const network_facts& port) {
 }
 
 // Corosync's, to the nodes in the port's subnet.
-std::vector<const peer_path*> relay_broker::paths_by(const network_facts& port) const {
-    std::vector<const peer_path*> found;
-    for (const peer_path& path : config_.peers.paths) {
+std::vector<const ringd::peer_path*> relay_broker::paths_by(
+    const sensor::network_facts& port) const {
+    std::vector<const ringd::peer_path*> found;
+    for (const ringd::peer_path& path : config_.peers.paths) {
         if (path.link && port.fixed.contains(path.source) && is_on_link(path.address, port)) {
             found.push_back(&path);
         }
@@ -46,18 +47,19 @@ std::vector<const peer_path*> relay_broker::paths_by(const network_facts& port) 
 }
 
 // Only members help each other: a node that is out could reach a fence device otherwise.
-std::vector<std::uint32_t> relay_broker::candidates_for(const network_facts& port,
+std::vector<std::uint32_t> relay_broker::candidates_for(const sensor::network_facts& port,
                                                         const node_set& partners) const {
     const auto paths = paths_by(port);
     std::vector<std::uint32_t> found;
     std::ranges::copy_if(partners, std::back_inserter(found), [&](std::uint32_t each) {
-        return !port.cluster_link || std::ranges::count(paths, each, &peer_path::node_id) != 0;
+        return !port.cluster_link ||
+               std::ranges::count(paths, each, &ringd::peer_path::node_id) != 0;
     });
     return found;
 }
 
 // The address by which the neighbours find the port's network among their own.
-std::optional<net::ip_address> relay_broker::name_of(const network_facts& port) const {
+std::optional<net::ip_address> relay_broker::name_of(const sensor::network_facts& port) const {
     if (const auto paths = paths_by(port); !paths.empty()) {
         return paths.front()->source;
     }
@@ -65,19 +67,20 @@ std::optional<net::ip_address> relay_broker::name_of(const network_facts& port) 
     return addresses.empty() ? std::nullopt : std::optional(addresses.front());
 }
 
-std::vector<const network_facts*> relay_broker::take_snapshot(
-    snapshot seen, const std::set<std::string>& to_volumes, const std::set<std::string>& lent) {
+std::vector<const sensor::network_facts*> relay_broker::take_snapshot(
+    sensor::snapshot seen, const std::set<std::string>& to_volumes,
+    const std::set<std::string>& lent) {
     seen_ = std::move(seen);
     const net::host_network* const host = seen_.own->tables.get();
     auto former = std::exchange(covered_, {});
     uncovered_.clear();
-    std::vector<const network_facts*> to_check;
-    for (const network_facts& port : seen_.own->networks) {
-        if (!daemon::has_subnet(port)) {
+    std::vector<const sensor::network_facts*> to_check;
+    for (const sensor::network_facts& port : seen_.own->networks) {
+        if (!has_subnet(port)) {
             continue;
         }
         const std::string& name = port.link.name;
-        auto reason = host != nullptr ? daemon::why_not_covered(port, *host, to_volumes) : "";
+        auto reason = host != nullptr ? why_not_covered(port, *host, to_volumes) : "";
         // A neighbour must go on passing stray packets, whatever becomes of the other node.
         if (reason.empty() && !lent.contains(name) &&
             (port.cluster_link ? paths_by(port).empty() : !port.is_shared)) {
@@ -98,15 +101,15 @@ std::vector<const network_facts*> relay_broker::take_snapshot(
     return to_check;
 }
 
-void relay_broker::take_obstacle(const network_facts& port, std::string obstacle) {
+void relay_broker::take_obstacle(const sensor::network_facts& port, std::string obstacle) {
     covered_.at(port.link.name).obstacle = std::move(obstacle);
 }
 
-const network_facts* relay_broker::admit(std::uint32_t from, const relay_message& message,
-                                         const node_set& partners) {
+const sensor::network_facts* relay_broker::admit(std::uint32_t from, const relay_message& message,
+                                                 const node_set& partners) {
     const bool is_request = message.kind == relay_kind::request;
     const auto& networks = seen_.own->networks;
-    const auto port = std::ranges::find_if(networks, [&](const network_facts& each) {
+    const auto port = std::ranges::find_if(networks, [&](const sensor::network_facts& each) {
         const bool fits = is_request ? each.has_carrier && is_on_link(message.port, each) &&
                                            std::ranges::count(each.addresses, message.port) == 0
                                      : name_of(each) == message.port;
@@ -116,7 +119,7 @@ const network_facts* relay_broker::admit(std::uint32_t from, const relay_message
     if (port == networks.end()) {
         return nullptr;
     }
-    for (const peer_path* const path : paths_by(*port)) {
+    for (const ringd::peer_path* const path : paths_by(*port)) {
         if (path->node_id == from) {
             node_macs_[path->address] = message.mac;
         }
@@ -135,8 +138,8 @@ relay_filter relay_broker::filter() const {
 
 std::vector<relay_broker::port_actions> relay_broker::step(const node_set& partners, time now) {
     std::vector<port_actions> all;
-    for (const network_facts& port : seen_.own->networks) {
-        if (!daemon::has_subnet(port) || !covered_.contains(port.link.name)) {
+    for (const sensor::network_facts& port : seen_.own->networks) {
+        if (!has_subnet(port) || !covered_.contains(port.link.name)) {
             continue;
         }
         port_actions todo{&port};
@@ -149,13 +152,13 @@ std::vector<relay_broker::port_actions> relay_broker::step(const node_set& partn
 }
 
 relay_policy::action relay_broker::decide(port_actions& todo, const node_set& partners, time now) {
-    const network_facts& port = *todo.port;
+    const sensor::network_facts& port = *todo.port;
     covered_port& state = covered_.at(port.link.name);
     // A NIC that is unplugged on all nodes is no reason to load the ring for good.
     const bool may_ask = state.obstacle.empty() && (port.cluster_link || port.is_lit_elsewhere);
     const auto candidates = may_ask ? candidates_for(port, partners) : std::vector<std::uint32_t>();
     const std::uint32_t former = state.policy.neighbour();
-    const port_verdict verdict = seen_.verdict_on(port);
+    const sensor::port_verdict verdict = seen_.verdict_on(port);
     auto action = step_ ? step_(port, state.policy, verdict, candidates, now)
                         : state.policy.step(verdict, candidates, now);
     if (state.policy.neighbour() != former) {
@@ -170,7 +173,7 @@ relay_policy::action relay_broker::decide(port_actions& todo, const node_set& pa
 }
 
 void relay_broker::ask(port_actions& todo, const node_set& nodes) const {
-    const network_facts& port = *todo.port;
+    const sensor::network_facts& port = *todo.port;
     const auto name = nodes.empty() ? std::nullopt : name_of(port);
     if (!name || !port.link.mac) {
         return;
@@ -179,7 +182,7 @@ void relay_broker::ask(port_actions& todo, const node_set& nodes) const {
         relay_message request{.port = *name, .mac = *port.link.mac};
         if (node_id == covered_.at(port.link.name).policy.neighbour()) {
             request.addresses = addresses_to_relay(port);
-            request.is_proven = is_proven(port.relay);
+            request.is_proven = sensor::is_proven(port.relay);
         }
         if (node_id != 0) {
             todo.requests.emplace_back(node_id, std::move(request));
@@ -187,20 +190,18 @@ void relay_broker::ask(port_actions& todo, const node_set& nodes) const {
     }
 }
 
-std::optional<relay_broker::port_actions> relay_broker::take_offer(std::uint32_t from,
-                                                                   const network_facts& port,
-                                                                   const relay_message& offer,
-                                                                   const node_set& partners,
-                                                                   time now) {
+std::optional<relay_broker::port_actions> relay_broker::take_offer(
+    std::uint32_t from, const sensor::network_facts& port, const relay_message& offer,
+    const node_set& partners, time now) {
     covered_port& state = covered_.at(port.link.name);
     state.policy.take_offer(from, offer.offer, now);
     if (state.policy.neighbour() == from) {
         state.confirmed = offer.addresses;
         if (offer.mtu_bytes < std::min(port.link.mtu_bytes, net::mtu_bytes_max)) {
-            state.at_best = relay_state::smaller_mtu;
+            state.at_best = sensor::relay_state::smaller_mtu;
         } else {
-            state.at_best =
-                offer.has_node_as_client ? relay_state::node_is_client : relay_state::complete;
+            state.at_best = offer.has_node_as_client ? sensor::relay_state::node_is_client
+                                                     : sensor::relay_state::complete;
         }
     } else if (state.policy.neighbour() == 0) {
         port_actions todo{&port};
@@ -211,8 +212,8 @@ std::optional<relay_broker::port_actions> relay_broker::take_offer(std::uint32_t
     return std::nullopt;
 }
 
-std::map<int, relay_state> relay_broker::relayed() const {
-    std::map<int, relay_state> all;
+std::map<int, sensor::relay_state> relay_broker::relayed() const {
+    std::map<int, sensor::relay_state> all;
     for (const auto& [name, state] : covered_) {
         if (state.policy.neighbour() != 0) {
             all[seen_.network(name)->link.index] = state.at_best;
@@ -223,7 +224,7 @@ std::map<int, relay_state> relay_broker::relayed() const {
 
 // --- The neighbour.
 
-relay_message relay_broker::take_request(std::uint32_t from, const network_facts& port,
+relay_message relay_broker::take_request(std::uint32_t from, const sensor::network_facts& port,
                                          relay_message request, address_claims& claims,
                                          time now) const {
     std::erase_if(request.addresses, [&](const net::ip_address& each) {
@@ -233,7 +234,7 @@ relay_message relay_broker::take_request(std::uint32_t from, const network_facts
                });
     });
     relay_message offer{relay_kind::offer, request.port,
-                        port.view.state == rules::network_state::answers ? relay_offer::gateway
+                        port.view.state == notes::network_state::answers ? relay_offer::gateway
                                                                          : relay_offer::carrier,
                         port.link.mac.value_or(net::mac_address())};
     claims.take(from, request, now);
@@ -247,7 +248,7 @@ relay_message relay_broker::take_request(std::uint32_t from, const network_facts
     return offer;
 }
 
-port_surroundings relay_broker::surroundings_of(const network_facts& port) {
+port_surroundings relay_broker::surroundings_of(const sensor::network_facts& port) {
     DISKHB_ASSERT(seen_.own->tables && port.link.mac);
     const net::host_network* const host = seen_.own->tables.get();
     port_surroundings around{.mac = *port.link.mac,
@@ -274,7 +275,7 @@ port_surroundings relay_broker::surroundings_of(const network_facts& port) {
     return around;
 }
 
-std::size_t relay_broker::arp_limit(const network_facts& port, std::size_t ports_lent,
+std::size_t relay_broker::arp_limit(const sensor::network_facts& port, std::size_t ports_lent,
                                     bool has_taken) const {
     const int witnesses = std::max(1, static_cast<int>(seen_.own->hosts_asked_by_arp));
     // A port that only takes its own addresses back has had its answer, so the questions end.
@@ -285,4 +286,4 @@ std::size_t relay_broker::arp_limit(const network_facts& port, std::size_t ports
     return static_cast<std::size_t>(std::max(least, left));
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -6,7 +6,7 @@
 #include "plugin/traffic/relay/relay_message.hpp"
 #include "plugin/traffic/ring_traffic.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 inline std::chrono::nanoseconds relay_now() noexcept {
     return std::chrono::nanoseconds(steady_ns());
@@ -14,10 +14,10 @@ inline std::chrono::nanoseconds relay_now() noexcept {
 
 struct relay_link {
     // The relay leaves this much of the window to `peers` and routes.
-    static constexpr std::uint64_t window_kept = route_window::unread_most / 8;
+    static constexpr std::uint64_t window_kept = ringd::route_window::unread_most / 8;
 
     ring_traffic& ring;
-    peer_traffic traffic{};
+    ringd::peer_traffic traffic{};
     std::atomic<std::uint64_t> dropped{0};
 
     void tell(std::uint32_t to, const relay_message& message) const {
@@ -43,4 +43,4 @@ struct relay_link {
     }
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -11,7 +11,7 @@
 #include "plugin/net/udp_packet.hpp"
 #include "plugin/traffic/peer_table.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 namespace {
 
 constexpr std::size_t relay_count_at = 8;
@@ -112,7 +112,7 @@ std::optional<net::ip_packet> relay_filter::pass(relay_kind way,
     const net::ip_address& remote = is_inbound ? packet->source : packet->destination;
     const auto header = net::parse_transport(bytes, *packet);
     if (!header || nodes.contains(remote) ||
-        std::ranges::count(peer_protocols(remote.family), header->protocol) == 0) {
+        std::ranges::count(ringd::peer_protocols(remote.family), header->protocol) == 0) {
         return std::nullopt;
     }
     // An IPv6 gateway is often known only by its link-local address.
@@ -139,4 +139,4 @@ std::optional<net::ip_packet> relay_filter::pass(relay_kind way,
                                                                                   : packet;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

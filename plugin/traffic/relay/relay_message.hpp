@@ -9,7 +9,7 @@
 #include "plugin/net/netlink.hpp"
 #include "plugin/net/packet.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 // On-disk format: do not change the values of these two.
 enum class relay_kind : std::uint8_t { inbound = 1, outbound = 2, request = 3, offer = 4 };
@@ -56,4 +56,4 @@ struct relay_filter {
 // Those of iSCSI, NVMe over TCP and RoCE, Ceph's monitors, and NBD.
 inline constexpr std::array<std::uint16_t, 5> storage_ports{3260, 4420, 4791, 6789, 10809};
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

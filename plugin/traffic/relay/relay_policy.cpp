@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 namespace {
 
 // When a switch fails, all nodes ask.
@@ -23,17 +23,17 @@ relay_offer relay_policy::offer_of(std::uint32_t node_id, time now) const {
                                                                 : relay_offer::none;
 }
 
-relay_policy::choice relay_policy::choose(port_verdict verdict,
+relay_policy::choice relay_policy::choose(sensor::port_verdict verdict,
                                           const std::vector<std::uint32_t>& candidates,
                                           time now) const {
     if (!is_lost(verdict)) {
-        return {relay_reason::nic_not_lost};
+        return {paths::relay_reason::nic_not_lost};
     }
     if (candidates.empty()) {
-        return {relay_reason::no_candidate};
+        return {paths::relay_reason::no_candidate};
     }
     const auto needed =
-        verdict == port_verdict::no_carrier ? relay_offer::carrier : relay_offer::gateway;
+        verdict == sensor::port_verdict::no_carrier ? relay_offer::carrier : relay_offer::gateway;
     // A neighbour that was just chosen may not have heard its gateway yet.
     const std::uint32_t best = std::ranges::max(candidates, {}, [&](std::uint32_t each) {
         const bool is_kept = each == neighbour_ && offer_of(each, now) >= needed;
@@ -41,12 +41,12 @@ relay_policy::choice relay_policy::choose(port_verdict verdict,
                           is_kept);
     });
     if (offer_of(best, now) < needed) {
-        return {relay_reason::no_fitting_offer};
+        return {paths::relay_reason::no_fitting_offer};
     }
-    return {relay_reason::best_offer, best};
+    return {paths::relay_reason::best_offer, best};
 }
 
-relay_policy::action relay_policy::step(port_verdict verdict,
+relay_policy::action relay_policy::step(sensor::port_verdict verdict,
                                         const std::vector<std::uint32_t>& candidates, time now) {
     const choice chosen = choose(verdict, candidates, now);
     const std::uint32_t former = std::exchange(neighbour_, chosen.neighbour);
@@ -63,7 +63,7 @@ relay_policy::action relay_policy::step(port_verdict verdict,
     if (neighbour_ != 0 || (is_lost(verdict) && owes_announcement())) {
         debt_ = debt::open;
         lost_at_ = now;
-    } else if (verdict == port_verdict::works) {
+    } else if (verdict == sensor::port_verdict::works) {
         next.announces = std::exchange(debt_, debt::none) != debt::none;
     } else if (debt_ == debt::open && now - lost_at_ >= first_answer_time) {
         next.announces = true;  // nobody may be left to answer
@@ -72,4 +72,4 @@ relay_policy::action relay_policy::step(port_verdict verdict,
     return next;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -9,7 +9,7 @@
 #include "plugin/sensor/recorded.hpp"
 #include "plugin/traffic/relay/relay_message.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 // Of a request and of an offer. With two steps of 100 ms, a claim ends within a second.
 inline constexpr std::chrono::milliseconds relay_lifetime{700};
@@ -21,12 +21,13 @@ class relay_policy {
     struct action {
         std::set<std::uint32_t> to_ask{};
         bool announces = false;  // this node's addresses, by its own port
-        relay_reason reason = relay_reason::nic_not_lost;
+        paths::relay_reason reason = paths::relay_reason::nic_not_lost;
     };
 
     void take_offer(std::uint32_t node_id, relay_offer offer, time now);
     // `candidates`: the members on that network; none if the relay must stay off.
-    action step(port_verdict verdict, const std::vector<std::uint32_t>& candidates, time now);
+    action step(sensor::port_verdict verdict, const std::vector<std::uint32_t>& candidates,
+                time now);
 
     std::uint32_t neighbour() const noexcept { return neighbour_; }  // 0: none
     // Other hosts may still send this node's packets to a neighbour.
@@ -35,12 +36,12 @@ class relay_policy {
   private:
     enum class debt { none, open, paid_blindly };
     struct choice {
-        relay_reason reason = relay_reason::nic_not_lost;
+        paths::relay_reason reason = paths::relay_reason::nic_not_lost;
         std::uint32_t neighbour = 0;
     };
 
     relay_offer offer_of(std::uint32_t node_id, time now) const;
-    choice choose(port_verdict verdict, const std::vector<std::uint32_t>& candidates,
+    choice choose(sensor::port_verdict verdict, const std::vector<std::uint32_t>& candidates,
                   time now) const;
 
     std::map<std::uint32_t, std::pair<relay_offer, time>> offers_;
@@ -52,4 +53,4 @@ class relay_policy {
     DISKHB_RECORDED_CLASS(relay_policy, offers_, neighbour_, chosen_at_, lost_at_, turn_, debt_)
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -6,7 +6,7 @@
 
 #include "base/printable.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 void take_step(relay_policy& policy, relay_step& step) {
     for (const auto& [node_id, offer] : step.offers) {
@@ -23,7 +23,7 @@ std::string reason_text(const relay_step& step) {
                        enum_to_string(step.verdict, "?"), fmt::join(step.candidates, " "));
 }
 
-relay_policy::action relay_recorder::step(relay_policy& policy, port_verdict verdict,
+relay_policy::action relay_recorder::step(relay_policy& policy, sensor::port_verdict verdict,
                                           const std::vector<std::uint32_t>& candidates,
                                           relay_policy::time now, const surroundings& around) {
     const bool was_relayed = policy.neighbour() != 0;
@@ -36,7 +36,7 @@ relay_policy::action relay_recorder::step(relay_policy& policy, port_verdict ver
         around.log.debug("relay: {}: {}", around.interface, text);
     }
     if (!was_relayed && policy.neighbour() != 0) {
-        around.store.save(decision_kind::relay, now, [&](const std::string& title) {
+        around.store.save(paths::decision_kind::relay, now, [&](const std::string& title) {
             return tape_.file<relay_policy, relay_step>(
                 fmt::format("{}: node {} starts the relay for {}", title, around.own_id,
                             printable(around.interface)));
@@ -45,4 +45,4 @@ relay_policy::action relay_recorder::step(relay_policy& policy, port_verdict ver
     return std::move(taken.decision.action);
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -7,7 +7,11 @@
 #include "plugin/paths/replay/step_tape.hpp"
 #include "plugin/traffic/relay/relay_policy.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::sensor {
+BOOST_DESCRIBE_ENUM(port_verdict, unknown, works, silent, no_carrier)
+}  // namespace diskhb::sensor
+
+namespace diskhb::traffic {
 
 // One step of relay_policy as it is saved.
 struct relay_step {
@@ -20,12 +24,11 @@ struct relay_step {
 
     // By node: its last offer since the step before, and when that came.
     std::map<std::uint32_t, std::pair<relay_offer, relay_policy::time>> offers;
-    port_verdict verdict = port_verdict::unknown;
+    sensor::port_verdict verdict = sensor::port_verdict::unknown;
     std::vector<std::uint32_t> candidates;
     relay_policy::time now{0};
     outcome decision;
 };
-BOOST_DESCRIBE_ENUM(port_verdict, unknown, works, silent, no_carrier)
 BOOST_DESCRIBE_ENUM(relay_offer, none, carrier, gateway)
 DISKHB_RECORDED_STRUCT(relay_policy::action, to_ask, announces, reason)
 DISKHB_RECORDED_STRUCT(relay_step, offers, verdict, candidates, now, decision)
@@ -43,7 +46,7 @@ class relay_recorder {
     struct surroundings {
         std::uint32_t own_id;
         const std::string& interface;
-        decision_store& store;
+        paths::decision_store& store;
         spdlog::logger& log;
     };
 
@@ -52,14 +55,14 @@ class relay_recorder {
         offers_[node_id] = {offer, now};
     }
     // Each step of the policy must be taken here.
-    relay_policy::action step(relay_policy& policy, port_verdict verdict,
+    relay_policy::action step(relay_policy& policy, sensor::port_verdict verdict,
                               const std::vector<std::uint32_t>& candidates, relay_policy::time now,
                               const surroundings& around);
 
   private:
     decltype(relay_step::offers) offers_;
-    step_tape tape_{bytes_most};
+    paths::step_tape tape_{bytes_most};
     std::string told_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -8,7 +8,7 @@
 #include "plugin/daemon/message_ids.hpp"
 #include "plugin/daemon/process.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 // Messages with an id; tests/admin/references copies these lines to doc/admin/messages.md.
 // - relay_begins (warning): a node has lost its NIC, and a neighbour answers for its addresses
@@ -27,7 +27,7 @@ bool has_port(const control::relay_status& status, const control::relayed_port_s
 
 }  // namespace
 
-control::relayed_port_status relayed_port(const path_config& config, std::uint32_t node_id,
+control::relayed_port_status relayed_port(const config::path_config& config, std::uint32_t node_id,
                                           std::uint32_t neighbour, const std::string& interface,
                                           const std::vector<net::ip_address>& addresses) {
     const auto name = [&names = config.names](std::uint32_t whose) {
@@ -42,32 +42,32 @@ control::relayed_port_status relayed_port(const path_config& config, std::uint32
     return status;
 }
 
-std::string shortfall_of(relay_state state) {
+std::string shortfall_of(sensor::relay_state state) {
     switch (state) {
-        case relay_state::no_witness:
+        case sensor::relay_state::no_witness:
             return "no gateway or other host is known that could answer a ping";
-        case relay_state::off:
-        case relay_state::unanswered:
+        case sensor::relay_state::off:
+        case sensor::relay_state::unanswered:
             return "pings through it are not answered for every address";
-        case relay_state::overloaded:
+        case sensor::relay_state::overloaded:
             return "it loses too many packets";
-        case relay_state::withdrawn:
+        case sensor::relay_state::withdrawn:
             return "the NIC has lost an address or a route";
-        case relay_state::guests:
+        case sensor::relay_state::guests:
             return "it does not carry guests";
-        case relay_state::forwards:
+        case sensor::relay_state::forwards:
             return "it does not carry what the node forwards, or addresses on loopback";
-        case relay_state::policy_routing:
+        case sensor::relay_state::policy_routing:
             return "it cannot choose between the gateways of several routing tables";
-        case relay_state::bound_server:
+        case sensor::relay_state::bound_server:
             return "it does not carry the answers of a server that is bound to the interface";
-        case relay_state::smaller_mtu:
+        case sensor::relay_state::smaller_mtu:
             return "the neighbour's NIC has a smaller MTU";
-        case relay_state::node_is_client:
+        case sensor::relay_state::node_is_client:
             return "another node asks for an address that peers does not carry";
-        case relay_state::other_network:
+        case sensor::relay_state::other_network:
             return "another interface has failed too, and is not served";
-        case relay_state::complete:
+        case sensor::relay_state::complete:
             break;
     }
     return "";
@@ -117,4 +117,4 @@ void relay_journal::follow_proof(const control::relayed_port_status& port, proof
     }
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -8,13 +8,13 @@
 #include "plugin/config/path_config.hpp"
 #include "plugin/sensor/relay_proof.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
-control::relayed_port_status relayed_port(const path_config& config, std::uint32_t node_id,
+control::relayed_port_status relayed_port(const config::path_config& config, std::uint32_t node_id,
                                           std::uint32_t neighbour, const std::string& interface,
                                           const std::vector<net::ip_address>& addresses);
 // Why services cannot count on the relay; empty if they can.
-std::string shortfall_of(relay_state state);
+std::string shortfall_of(sensor::relay_state state);
 
 // Logs a change of the proof only once it has lasted, since single probes get lost.
 class relay_journal {
@@ -38,4 +38,4 @@ class relay_journal {
     std::map<std::pair<std::uint32_t, std::string>, proof_record> proofs_;  // by node and interface
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

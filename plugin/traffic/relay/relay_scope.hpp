@@ -8,7 +8,7 @@
 #include "plugin/net/interface_name.hpp"
 #include "plugin/net/network_use.hpp"
 
-namespace diskhb::daemon {
+namespace diskhb::traffic {
 
 // That of containers or of a private network of guests has the same address on each host.
 inline bool is_inner_bridge(const net::attached_network& network, const net::host_ports& host) {
@@ -48,4 +48,4 @@ inline std::string why_not_covered(const net::attached_network& network,
     return "";
 }
 
-}  // namespace diskhb::daemon
+}  // namespace diskhb::traffic

@@ -8,7 +8,7 @@
 #include "plugin/sensor/client_evidence.hpp"
 #include "plugin/volume/volume_interfaces.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 namespace {
 
 constexpr unsigned relay_messages_most = 256;
@@ -75,11 +75,11 @@ void relay_service::follow_volumes() {
     next_to_volumes_ = result.get_future();
     // An attribute of a storage session can block while the session recovers.
     std::thread([result = std::move(result), known = to_volumes_,
-                 volumes = volume_paths(link_.ring.config().roles)]() mutable {
+                 volumes = ringd::volume_paths(link_.ring.config().roles)]() mutable {
         name_this_thread("dhb-san-ways");
         try {
             net::netlink kernel;
-            known = daemon::interfaces_to(volumes, kernel);
+            known = volume::interfaces_to(volumes, kernel);
         } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch): the former result stands
         }
         result.set_value(std::move(known));
@@ -89,7 +89,8 @@ void relay_service::follow_volumes() {
 void relay_service::on_message(std::uint32_t from, std::span<const std::byte> bytes) {
     const auto message = parse_relay_message(bytes);
     const auto partners = the_.paths.partners();
-    const network_facts* const port = message ? broker_.admit(from, *message, partners) : nullptr;
+    const sensor::network_facts* const port =
+        message ? broker_.admit(from, *message, partners) : nullptr;
     if (port == nullptr) {
         return;
     }
@@ -132,8 +133,8 @@ void relay_service::step() {
 
 // --- The node that has lost its port.
 
-relay_policy::action relay_service::record_step(const network_facts& port, relay_policy& policy,
-                                                port_verdict verdict,
+relay_policy::action relay_service::record_step(const sensor::network_facts& port,
+                                                relay_policy& policy, sensor::port_verdict verdict,
                                                 const std::vector<std::uint32_t>& candidates,
                                                 relay_policy::time now) {
     return states_[port.link.name].recorder.step(
@@ -142,7 +143,7 @@ relay_policy::action relay_service::record_step(const network_facts& port, relay
 }
 
 void relay_service::act(const relay_broker::port_actions& todo) {
-    const network_facts& port = *todo.port;
+    const sensor::network_facts& port = *todo.port;
     if (todo.way) {
         cut_.set(port.link.index, *todo.way == 0 ? cut_port() : way_by(*todo.way, port));
     }
@@ -155,7 +156,7 @@ void relay_service::act(const relay_broker::port_actions& todo) {
     }
 }
 
-cut_port relay_service::way_by(std::uint32_t neighbour, const network_facts& port) const {
+cut_port relay_service::way_by(std::uint32_t neighbour, const sensor::network_facts& port) const {
     cut_port way{neighbour,
                  port.link.mac.value_or(net::mac_address()),
                  addresses_to_relay(port),
@@ -163,7 +164,7 @@ cut_port relay_service::way_by(std::uint32_t neighbour, const network_facts& por
                  broker_.filter(),
                  relay_now() + relay_lifetime};
     // A [[route]] keeps the packets that it had before the fault.
-    for (const route_config& route : the_.config.routes) {
+    for (const ringd::route_config& route : the_.config.routes) {
         for (const net::ip_prefix& prefix : route.prefixes) {
             if (route.user(the_.config.node_id) != nullptr) {
                 way.routes.push_back({prefix, route.gateway, port.link.index, {}, 0, UINT32_MAX});
@@ -173,8 +174,8 @@ cut_port relay_service::way_by(std::uint32_t neighbour, const network_facts& por
     return way;
 }
 
-void relay_service::add_detour(const network_facts& port, kernel_wish& all) {
-    const ring_config& ring = link_.ring.config();
+void relay_service::add_detour(const sensor::network_facts& port, firewall::kernel_wish& all) {
+    const ringd::ring_config& ring = link_.ring.config();
     const auto with_ports = fmt::format("meta l4proto {{ 6, 17 }} th dport != {{ {} }}",
                                         fmt::join(broker_.filter().remote_ports, ", "));
     for (const std::string& match : {with_ports, std::string("meta l4proto { 1, 58 }")}) {
@@ -185,9 +186,9 @@ void relay_service::add_detour(const network_facts& port, kernel_wish& all) {
 }
 
 void relay_service::want_detours() {
-    kernel_wish wanted;
-    sensor::relay_way way{broker_.relayed(), link_.ring.route_interface_index(),
-                          link_.ring.config().link};
+    firewall::kernel_wish wanted;
+    sensor::sensor::relay_way way{broker_.relayed(), link_.ring.route_interface_index(),
+                                  link_.ring.config().link};
     for (const auto& [index, at_best] : way.relayed) {
         add_detour(*seen_.network(index), wanted);
     }
@@ -198,7 +199,7 @@ void relay_service::want_detours() {
     }
     the_.network.take_relay(std::move(way));
     for (const auto& [name, port] : lent_) {
-        if (const network_facts* const found = seen_.network(name);
+        if (const sensor::network_facts* const found = seen_.network(name);
             found != nullptr && !port->taken().empty()) {
             wanted.taken[name] = {port->taken(),
                                   found->link.kind == "bridge" ? found->link.mac : std::nullopt};
@@ -209,7 +210,7 @@ void relay_service::want_detours() {
 
 // --- The neighbour.
 
-void relay_service::on_request(std::uint32_t from, const network_facts& port,
+void relay_service::on_request(std::uint32_t from, const sensor::network_facts& port,
                                const relay_message& request) {
     lent_port* const lent = lend(port);
     if (lent == nullptr) {
@@ -224,7 +225,7 @@ void relay_service::on_request(std::uint32_t from, const network_facts& port,
     want_detours();
 }
 
-lent_port* relay_service::lend(const network_facts& port) {
+lent_port* relay_service::lend(const sensor::network_facts& port) {
     const std::string& name = port.link.name;
     if (!port.link.mac || !seen_.own->tables) {
         return nullptr;
@@ -269,7 +270,7 @@ void relay_service::follow_lent_ports() {
     }
 }
 
-void relay_service::update(lent_port& lent, const network_facts& port) {
+void relay_service::update(lent_port& lent, const sensor::network_facts& port) {
     if (seen_.own->tables && port.link.mac) {
         lent.update(broker_.surroundings_of(port),
                     broker_.arp_limit(port, lent_.size(), !lent.taken().empty()));
@@ -278,7 +279,8 @@ void relay_service::update(lent_port& lent, const network_facts& port) {
 
 // --- Status.
 
-void relay_service::report_port(const network_facts& port, control::relay_status& status) const {
+void relay_service::report_port(const sensor::network_facts& port,
+                                control::relay_status& status) const {
     const std::string& name = port.link.name;
     const own_port& state = states_.at(name);
     const auto& [policy, own_obstacle, confirmed, at_best] = broker_.covered().at(name);
@@ -292,7 +294,8 @@ void relay_service::report_port(const network_facts& port, control::relay_status
         auto& relayed = status.ports.emplace_back(
             relayed_port(the_.config.paths, own, policy.neighbour(), name, confirmed));
         relayed.proven = is_proven(port.relay);
-        relayed.shortfall = has_clients(port, seen_.own->use) ? shortfall_of(port.relay) : "";
+        relayed.shortfall =
+            sensor::has_clients(port, seen_.own->use) ? shortfall_of(port.relay) : "";
     }
     if (!state.error.empty()) {
         status.problems.push_back(state.error);
@@ -306,7 +309,7 @@ void relay_service::report_port(const network_facts& port, control::relay_status
 }
 
 control::relay_status relay_service::report() const {
-    const peer_traffic& counts = link_.traffic;
+    const ringd::peer_traffic& counts = link_.traffic;
     control::relay_status status{{},
                                  {},
                                  counts.sent.packets,
@@ -323,4 +326,4 @@ control::relay_status relay_service::report() const {
     return status;
 }
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

@@ -15,15 +15,15 @@
 #include "plugin/traffic/relay/relay_report.hpp"
 #include "plugin/traffic/ring_traffic.hpp"
 
-namespace diskhb::ringd {
+namespace diskhb::traffic {
 
 class relay_service {
   public:
     // All must outlive the service.
     struct parts {
-        const daemon_config& config;
-        const path_service& paths;
-        sensor& network;
+        const ringd::daemon_config& config;
+        const paths::path_service& paths;
+        sensor::sensor& network;
         reconciler& shared;
         const port_inlet& inlet;
         net::netlink& kernel;
@@ -50,33 +50,34 @@ class relay_service {
 
     bool on_datagram(std::uint32_t from, ring_datagram datagram);
     void on_message(std::uint32_t from, std::span<const std::byte> bytes);
-    void on_request(std::uint32_t from, const network_facts& port, const relay_message& request);
+    void on_request(std::uint32_t from, const sensor::network_facts& port,
+                    const relay_message& request);
 
     void follow_volumes();
-    relay_policy::action record_step(const network_facts& port, relay_policy& policy,
-                                     port_verdict verdict,
+    relay_policy::action record_step(const sensor::network_facts& port, relay_policy& policy,
+                                     sensor::port_verdict verdict,
                                      const std::vector<std::uint32_t>& candidates,
                                      relay_policy::time now);
     void act(const relay_broker::port_actions& todo);
-    cut_port way_by(std::uint32_t neighbour, const network_facts& port) const;
+    cut_port way_by(std::uint32_t neighbour, const sensor::network_facts& port) const;
     void want_detours();
-    void add_detour(const network_facts& port, kernel_wish& all);
+    void add_detour(const sensor::network_facts& port, firewall::kernel_wish& all);
 
-    lent_port* lend(const network_facts& port);
+    lent_port* lend(const sensor::network_facts& port);
     void follow_lent_ports();
-    void update(lent_port& lent, const network_facts& port);
-    void report_port(const network_facts& port, control::relay_status& status) const;
+    void update(lent_port& lent, const sensor::network_facts& port);
+    void report_port(const sensor::network_facts& port, control::relay_status& status) const;
 
     const parts the_;
     relay_link link_;
     cut_ports cut_;
     relay_broker broker_;
-    const snapshot& seen_ = broker_.seen();
+    const sensor::snapshot& seen_ = broker_.seen();
     std::map<std::string, own_port> states_;  // of the covered interfaces
     std::set<std::string> to_volumes_;
     std::future<std::set<std::string>> next_to_volumes_;
     relay_journal journal_;
-    decision_store decisions_{the_.log};
+    paths::decision_store decisions_{the_.log};
     unsigned steps_ = 0;
     boost::asio::thread_pool slow_{1};
     priority_mutex lock_;  // for changing lent_, and for using it on another thread
@@ -84,4 +85,4 @@ class relay_service {
     net::datagram_inbox inbox_;
 };
 
-}  // namespace diskhb::ringd
+}  // namespace diskhb::traffic

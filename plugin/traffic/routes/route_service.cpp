@@ -42,8 +42,8 @@ constexpr unsigned route_messages_most = 64;
 
 std::chrono::nanoseconds clock_now() { return std::chrono::nanoseconds(steady_ns()); }
 
-ring_traffic* ring_of(const std::vector<std::unique_ptr<ring_traffic>>& rings,
-                      const std::string& interface) {
+traffic::ring_traffic* ring_of(const std::vector<std::unique_ptr<traffic::ring_traffic>>& rings,
+                               const std::string& interface) {
     const auto found = std::find_if(rings.begin(), rings.end(), [&](const auto& ring) {
         return ring->config().interface == interface;
     });
@@ -99,7 +99,7 @@ const net::prefix_route* best_of(const std::vector<net::prefix_route>& routes,
 }
 
 // The table counts only if the host has no route. Marked packets never take the ring.
-void add_spare(const net::prefix_route& route, kernel_wish& all) {
+void add_spare(const net::prefix_route& route, firewall::kernel_wish& all) {
     all.routes.push_back(route);
     all.rules.push_back({.family = route.destination.address.family,
                          .priority = route.table_id,
@@ -112,7 +112,7 @@ void add_spare(const net::prefix_route& route, kernel_wish& all) {
 
 // Makes the kernel forward replies for `user` into the ring. This host's own packets take that way
 // only if the main table has no route.
-void add_carried(const net::ip_address& user, int ring_index, kernel_wish& all) {
+void add_carried(const net::ip_address& user, int ring_index, firewall::kernel_wish& all) {
     using action = net::routing_rule::action;
     const net::ip_prefix host{user, user.host_prefix_bits()};
     all.routes.push_back({host, {}, ring_index, {}, 0, best_metric(host), net::carried_table});
@@ -129,7 +129,7 @@ void add_carried(const net::ip_address& user, int ring_index, kernel_wish& all) 
 }  // namespace
 
 route_service::used_route::used_route(const route_config& route, std::size_t position,
-                                      const route_user& user, ring_traffic& over)
+                                      const route_user& user, traffic::ring_traffic& over)
     : config(&route),
       index(position),
       source(user.source),
@@ -138,9 +138,9 @@ route_service::used_route::used_route(const route_config& route, std::size_t pos
       interface(route.gateway_interface) {}
 
 route_service::route_service(asio::io_context& loop, const daemon_config& config,
-                             const std::vector<std::unique_ptr<ring_traffic>>& rings,
-                             const sensor& network, reconciler& shared, net::netlink& kernel,
-                             spdlog::logger& log)
+                             const std::vector<std::unique_ptr<traffic::ring_traffic>>& rings,
+                             const sensor::sensor& network, traffic::reconciler& shared,
+                             net::netlink& kernel, spdlog::logger& log)
     : config_(config),
       rings_(rings),
       sensor_(network),
@@ -220,10 +220,10 @@ void route_service::tick() {
 
 void route_service::step(used_route& route, nanoseconds now) {
     route_policy::input seen;
-    const route_state& sensed = seen_.own->routes.at(route.index);
+    const sensor::route_state& sensed = seen_.own->routes.at(route.index);
     if (std::exchange(route.sensed, sensed).probes != sensed.probes) {
         // A router may ignore pings, and forward all the same.
-        seen.probe = sensed.was_answered || (sensed.gateway == rules::network_state::answers &&
+        seen.probe = sensed.was_answered || (sensed.gateway == notes::network_state::answers &&
                                              route.config->probe == route.config->gateway);
     }
     const auto before = route.policy.current();
@@ -391,7 +391,7 @@ void route_service::send_messages() {
     }
 }
 
-void route_service::send_to(ring_traffic& ring, std::uint32_t node_id) {
+void route_service::send_to(traffic::ring_traffic& ring, std::uint32_t node_id) {
     route_message message;
     message.cluster_name = config_.cluster_name;
     message.from = config_.node_id;
@@ -485,7 +485,7 @@ void route_service::look_at_host(used_route& route) {
 }
 
 void route_service::want_routes() {
-    kernel_wish all;
+    firewall::kernel_wish all;
     for (const auto& route : used_) {
         std::ranges::copy(route->cluster_ways, std::back_inserter(all.routes));
         for (const auto& prefix : route->config->prefixes) {
@@ -501,17 +501,17 @@ void route_service::want_routes() {
             add_carried(each.user.source, each.ring->route_interface_index(), all);
         }
     }
-    reconciler_.want(reconciler::owner::routes, std::move(all));
+    reconciler_.want(traffic::reconciler::owner::routes, std::move(all));
 }
 
 // The ring gets the packets for which the host has no route of its own, and those whose route is
 // proven dead. Lost pings are no such proof.
-void route_service::add_detour(const used_route& route, kernel_wish& all) const {
+void route_service::add_detour(const used_route& route, firewall::kernel_wish& all) const {
     const auto& current = route.policy.current();
     if (current.gateway_answers) {
         return;
     }
-    const network_facts* const network = seen_.network(route.interface);
+    const sensor::network_facts* const network = seen_.network(route.interface);
     const net::link_info port = network == nullptr ? net::link_info() : network->link;
     const bool is_port_lost = network != nullptr && is_lost(seen_.verdict_on(*network));
     const ring_config& ring = route.ring->config();
@@ -535,10 +535,12 @@ void route_service::add_detour(const used_route& route, kernel_wish& all) const 
     if (current.carrier == 0 || (!is_port_lost && !is_lost(route.sensed.gateway))) {
         return;
     }
-    const auto hop = is_port_lost ? "" : "rt " + address_match("nexthop", route.config->gateway);
+    const auto hop =
+        is_port_lost ? "" : "rt " + firewall::address_match("nexthop", route.config->gateway);
     for (const auto& prefix : route.config->prefixes) {
-        const auto match = fmt::format("{} {}/{} {}", address_match("saddr", route.source),
-                                       address_match("daddr", prefix.address), prefix.bits, hop);
+        const auto match =
+            fmt::format("{} {}/{} {}", firewall::address_match("saddr", route.source),
+                        firewall::address_match("daddr", prefix.address), prefix.bits, hop);
         all.diverted.push_back({route.interface, match, ring.link, ring_index, mtu_bytes});
     }
 }

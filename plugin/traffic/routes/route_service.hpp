@@ -30,8 +30,9 @@ class route_service {
   public:
     // All arguments must outlive the service, except the elements of `rings`.
     route_service(boost::asio::io_context& loop, const daemon_config& config,
-                  const std::vector<std::unique_ptr<ring_traffic>>& rings, const sensor& network,
-                  reconciler& shared, net::netlink& kernel, spdlog::logger& log);
+                  const std::vector<std::unique_ptr<traffic::ring_traffic>>& rings,
+                  const sensor::sensor& network, traffic::reconciler& shared, net::netlink& kernel,
+                  spdlog::logger& log);
 
     // Call after the first step of the sensor.
     void start();
@@ -52,15 +53,15 @@ class route_service {
     // A route that this node uses.
     struct used_route {
         used_route(const route_config& route, std::size_t position, const route_user& user,
-                   ring_traffic& over);
+                   traffic::ring_traffic& over);
 
         const route_config* const config;
         const std::size_t index;  // index of the route in daemon_config::routes
         const net::ip_address source;
-        ring_traffic* const ring;
+        traffic::ring_traffic* const ring;
         route_policy policy;
         std::map<std::uint32_t, route_word> ready;  // last message from each carrier
-        route_state sensed;
+        sensor::route_state sensed;
         std::string interface;    // the interface that leads to the gateway; empty if not known yet
         int interface_index = 0;  // 0 while it is down
         std::vector<net::prefix_route> cluster_ways;  // for Corosync's addresses
@@ -69,7 +70,7 @@ class route_service {
     struct carried_route {
         const route_config* config = nullptr;
         route_user user;
-        ring_traffic* ring = nullptr;
+        traffic::ring_traffic* ring = nullptr;
         route_word wanted;
         bool is_carried = false;
     };
@@ -85,7 +86,7 @@ class route_service {
     void look_at_host(used_route& route);
     std::vector<net::prefix_route> cluster_ways(const used_route& route);
     void want_routes();
-    void add_detour(const used_route& route, kernel_wish& all) const;
+    void add_detour(const used_route& route, firewall::kernel_wish& all) const;
     void log_errors();
 
     void check_carried(nanoseconds now);
@@ -94,14 +95,14 @@ class route_service {
 
     void on_message(std::uint32_t from, std::span<const std::byte> bytes);
     void send_messages();
-    void send_to(ring_traffic& ring, std::uint32_t node_id);
+    void send_to(traffic::ring_traffic& ring, std::uint32_t node_id);
     const char* name_of(std::uint32_t node_id) const;
 
     const daemon_config& config_;
-    const std::vector<std::unique_ptr<ring_traffic>>& rings_;
-    const sensor& sensor_;
-    snapshot seen_;
-    reconciler& reconciler_;
+    const std::vector<std::unique_ptr<traffic::ring_traffic>>& rings_;
+    const sensor::sensor& sensor_;
+    sensor::snapshot seen_;
+    traffic::reconciler& reconciler_;
     net::netlink& kernel_;  // only to read
     spdlog::logger& log_;
     boost::asio::steady_timer timer_;

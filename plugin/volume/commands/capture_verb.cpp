@@ -239,9 +239,10 @@ void capture::snapshot(capture_file& file) {
             capture_slot(block, rings_.read(geometry().log_offset(slot), geometry().log_bytes),
                          volume_.superblock, slot);
         if (captured.table_error && captured.table_error != errc::empty_block) {
-            problems_.push_back({owners_.node_of(slot), block_state_text(captured.table_error)});
+            problems_.push_back(
+                {owners_.node_of(slot), volume::block_state_text(captured.table_error)});
             problems_text_ += fmt::format("{}: its table block is {}\n", name_of(slot),
-                                          block_state_text(captured.table_error));
+                                          volume::block_state_text(captured.table_error));
         }
         for (auto& one : captured.incarnations) {
             const auto number = open_interface(file, slot, one.incarnation, one.is_latest);

@@ -407,15 +407,15 @@ int run_upgrade(const format_command& command) {
 
 std::string authkey_here() {
     try {
-        return authkey_of(corosync::read_corosync_conf(corosync_path_default));
+        return volume::authkey_of(corosync::read_corosync_conf(corosync_path_default));
     } catch (const setup_error&) {
-        return authkey_of({});
+        return volume::authkey_of({});
     }
 }
 
 // For --seal: this node's key file, or the authkey from which that will be made.
 std::string source_of_key() {
-    auto source = key_source(key_file_default, authkey_here());
+    auto source = volume::key_source(key_file_default, authkey_here());
     if (source.empty()) {
         throw setup_error(exit_config,
                           fmt::format("--seal: there is neither {} nor an authkey of Corosync; run "
@@ -428,7 +428,7 @@ std::string source_of_key() {
 int run_format(const format_command& command) {
     check_usage(command);
     const auto source = command.seal && command.key.empty() ? source_of_key() : command.key;
-    const auto key = source.empty() ? nullptr : key_to_seal_with(source, authkey_here());
+    const auto key = source.empty() ? nullptr : volume::key_to_seal_with(source, authkey_here());
     refuse_unshared(command);
     const claim claimed(command.path);
     const auto object = path_of(claimed);
@@ -450,7 +450,7 @@ int run_format(const format_command& command) {
     }
     refuse_or_announce(command, content);
     if (key && command.key.empty()) {
-        make_key_file(key_file_default, source);
+        volume::make_key_file(key_file_default, source);
     }
     write(command, claimed, [&](device::format_options options) {
         const auto any =

@@ -116,9 +116,9 @@ int run_info(const info_command& command) {
     control::info_output info;
     info.volume = printable(path);
     static_cast<control::superblock_output&>(info) = cli::output_of(content);
-    info.superblock = block_state_text(pair.first.error());
+    info.superblock = volume::block_state_text(pair.first.error());
     const bool differs = pair.first && pair.copy && *pair.first != *pair.copy;
-    info.superblock_copy = differs ? "differs" : block_state_text(pair.copy.error());
+    info.superblock_copy = differs ? "differs" : volume::block_state_text(pair.copy.error());
     info.device_bytes = device->size_bytes();
     const auto sectors = sectors_of(owned_fd(open(path.c_str(), O_RDONLY | O_CLOEXEC)).get());
     info.logical_sector_bytes = sectors.logical_bytes;

@@ -107,7 +107,7 @@ std::optional<corosync::corosync_conf> read_conf(const measure_command& command)
     if (access(config_of_host().corosync_conf.c_str(), F_OK) != 0) {
         return std::nullopt;
     }
-    return daemon::read_node_file(config_of_host().corosync_conf);
+    return config::read_node_file(config_of_host().corosync_conf);
 }
 
 diagnostics gather(const measure_command& command) {

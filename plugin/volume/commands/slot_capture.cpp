@@ -111,7 +111,7 @@ slot_capture capture_slot(std::span<const std::byte> table_block, std::span<cons
             continue;
         }
         if (batch.error() != errc::empty_block) {
-            ++found.unreadable[block_state_text(batch.error())];
+            ++found.unreadable[volume::block_state_text(batch.error())];
         }
         offset += block_bytes;
     }

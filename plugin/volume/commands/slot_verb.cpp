@@ -99,7 +99,7 @@ slot_scope scope_of(const slot_command& command, bool writes) {
     if (!std::filesystem::exists(config.corosync_conf)) {
         return scope;
     }
-    const auto conf = daemon::read_node_file(config.corosync_conf);
+    const auto conf = config::read_node_file(config.corosync_conf);
     const auto& cluster = scope.volumes.front().opened.superblock.cluster_name;
     if (conf.totem.cluster_name == cluster) {
         for (const auto& node : conf.nodes) {

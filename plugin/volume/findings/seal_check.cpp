@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-namespace diskhb::cli {
+namespace diskhb::volume {
 
 std::vector<finding> unsealed_rings(const control::ring_daemon_status& status) {
     std::vector<finding> found;
@@ -25,4 +25,4 @@ finding unsealed(const std::string& volume, const std::string& exposed, finding:
             "seal it as under \"Keys\" in /usr/share/doc/diskhb/operating.md", "storage"};
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::volume

@@ -7,7 +7,7 @@
 #include "control/ring_status.hpp"
 #include "plugin/control/finding.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::volume {
 
 // One for each ring whose volume is known to be unsealed: advice if it carries more than Corosync's
 // packets, otherwise a note.
@@ -16,4 +16,4 @@ std::vector<finding> unsealed_rings(const control::ring_daemon_status& status);
 // `exposed`: what others can do because `volume` is not sealed.
 finding unsealed(const std::string& volume, const std::string& exposed, finding::severity how_bad);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::volume

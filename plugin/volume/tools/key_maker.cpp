@@ -12,7 +12,7 @@
 #include "plugin/host/service_account.hpp"
 #include "plugin/volume/tools/volume_access.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::volume {
 namespace {
 
 // A file that this user may not see counts, so that the error names the permission.
@@ -32,12 +32,12 @@ std::string key_source(const std::string& file, const std::string& authkey) {
 }
 
 format::shared_key newest_key(const std::string& file) {
-    const auto keys = read_keys({file});
+    const auto keys = device::read_keys({file});
     if (keys) {
         return keys->back();
     }
     if (keys.error() == errc::no_cipher) {
-        throw volume_error(file, keys.error());
+        throw device::volume_error(file, keys.error());
     }
     const char* const why =
         keys.error() == errc::key_missing  ? "no such file; make a key with openssl rand -hex 32"
@@ -50,7 +50,7 @@ format::shared_key newest_key(const std::string& file) {
 
 format::shared_key key_to_seal_with(const std::string& file, const std::string& authkey) {
     auto key = newest_key(file);
-    const auto of_corosync = read_keys({authkey});
+    const auto of_corosync = device::read_keys({authkey});
     if (!key->is_listed() && !(of_corosync && of_corosync->back()->line() == key->line())) {
         throw setup_error(exit_config, file +
                                            ": is not a list of keys, with 64 hexadecimal digits on "
@@ -79,8 +79,8 @@ void write_key_file(const std::string& file, const std::string& content) {
     if (is_there(file)) {
         return;
     }
-    make_folder(std::filesystem::absolute(file).parent_path());
-    replace_file(file, content, 0640);
+    cli::make_folder(std::filesystem::absolute(file).parent_path());
+    cli::replace_file(file, content, 0640);
     // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread looks up a group
     const group* const daemons = getgrnam(daemon::service_account);
     if (daemons != nullptr && chown(file.c_str(), geteuid(), daemons->gr_gid) != 0) {
@@ -90,4 +90,4 @@ void write_key_file(const std::string& file, const std::string& content) {
     }
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::volume

@@ -7,7 +7,7 @@
 #include "format/seal_key.hpp"
 #include "plugin/corosync/conf/corosync_conf.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::volume {
 
 // The path of Corosync's authkey; empty if there is no such file.
 std::string authkey_of(const corosync::corosync_conf& conf);
@@ -29,4 +29,4 @@ std::string random_key();
 void make_key_file(const std::string& file, const std::string& authkey);
 void write_key_file(const std::string& file, const std::string& content);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::volume

@@ -37,7 +37,7 @@ void walk_log(std::span<const std::byte> log, const format::geometry& geometry,
                                       batch->unknown_records});
             at.position += batch->advance_bytes;
         } else {
-            ++invalid[block_state_text(batch.error())];
+            ++invalid[volume::block_state_text(batch.error())];
             at.position += geometry.block_bytes;
         }
     }
@@ -53,7 +53,7 @@ slot_report report_slot(std::span<const std::byte> block,
     const format::sealer sealer(volume);
     const auto table = format::decode_table(block, volume.geometry, sealer, slot);
     slot_report report{
-        table.error(), {}, {slots.node_of(slot), block_state_text(table.error()), {}}};
+        table.error(), {}, {slots.node_of(slot), volume::block_state_text(table.error()), {}}};
     if (!table) {
         return report;
     }

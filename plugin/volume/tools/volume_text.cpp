@@ -80,7 +80,7 @@ std::string no_block_line(std::uint32_t node_id, const boost::system::error_code
                        : error == errc::empty_block ? "never seen"
                        : error == errc::key_missing
                            ? "intact, and sealed"
-                           : in_colour(colour::bad, block_state_text(error)));
+                           : in_colour(colour::bad, volume::block_state_text(error)));
 }
 
 std::string unused_slots_line(std::size_t count) {

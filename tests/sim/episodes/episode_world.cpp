@@ -15,7 +15,7 @@ net::ip_address host_address(unsigned network, unsigned node) {
 
 episode_world::episode_world(unsigned nodes, std::vector<lan> networks, bool has_network_manager)
     : host_world(nodes, std::move(networks), has_network_manager), count_(nodes) {
-    sense = [this, sensor = sense](unsigned node, ringd::path_input& input) {
+    sense = [this, sensor = sense](unsigned node, paths::path_input& input) {
         if (daemons_.contains(node)) {
             probe(node);
             correct(node, input);
@@ -26,7 +26,7 @@ episode_world::episode_world(unsigned nodes, std::vector<lan> networks, bool has
         }
     };
     for (unsigned node = 1; node <= nodes; ++node) {
-        rules(node).services = ringd::service_rule::close;
+        rules(node).services = config::service_rule::close;
         daemons_[node];
     }
     pass(30s);
@@ -43,7 +43,7 @@ void episode_world::probe(unsigned node) {
     process& own = daemons_[node];
     for (unsigned other = 1; other <= count_; ++other) {
         for (unsigned at = 0; other != node && at < lans.size(); ++at) {
-            ringd::network_judge& judge = own.judges[{other, at}];
+            sensor::network_judge& judge = own.judges[{other, at}];
             const std::uint64_t round = judge.begin_round({});
             const bool works = passes(node, lans[at]) && passes(other, lans[at]);
             if (works && daemons_.contains(other) && !without_probes.contains(node) &&
@@ -51,7 +51,7 @@ void episode_world::probe(unsigned node) {
                 judge.take({round});
             }
             const auto link = lans[at].is_of_cluster ? std::optional(at) : std::nullopt;
-            ringd::network_finding& found = own.findings[host_address(at, other)];
+            sensor::network_finding& found = own.findings[host_address(at, other)];
             found.path = {other, "", host_address(at, node), host_address(at, other), link};
             found.verdict = judge.verdict();
         }
@@ -59,8 +59,8 @@ void episode_world::probe(unsigned node) {
 }
 
 // As path_service does it. knet gives a link up after 1.5 s, and never has a lossy one.
-void episode_world::correct(unsigned node, ringd::path_input& input) {
-    for (ringd::peer_sight& peer : input.peers) {
+void episode_world::correct(unsigned node, paths::path_input& input) {
+    for (paths::peer_sight& peer : input.peers) {
         peer.up = peer.answering = peer.lossy = 0;
         std::optional<unsigned> missed;
         for (unsigned at = 0; at < lans.size() && lans[at].is_of_cluster; ++at) {
@@ -72,16 +72,16 @@ void episode_world::correct(unsigned node, ringd::path_input& input) {
             };
             milliseconds& linked_at = linked_at_[{node, peer.node_id + 100 * at}];
             linked_at = is_linked(node) && is_linked(peer.node_id) ? now() : linked_at;
-            const auto bit = static_cast<ringd::link_set>(1U << at);
-            peer.up |= now() - linked_at < 1500ms ? bit : ringd::link_set{0};
-            peer.lossy |= verdict.is_lossy() ? bit : ringd::link_set{0};
+            const auto bit = static_cast<notes::link_set>(1U << at);
+            peer.up |= now() - linked_at < 1500ms ? bit : notes::link_set{0};
+            peer.lossy |= verdict.is_lossy() ? bit : notes::link_set{0};
             if (verdict.is_proven) {
-                peer.answering |= verdict.is_lost() ? ringd::link_set{0} : bit;
+                peer.answering |= verdict.is_lost() ? notes::link_set{0} : bit;
                 missed = std::min(missed.value_or(UINT_MAX), verdict.missed);
             }
         }
         peer.unanswered_for = missed.value_or(0) * 100ms;
-        peer.clean = peer.fluent = peer.answering & static_cast<ringd::link_set>(~peer.lossy);
+        peer.clean = peer.fluent = peer.answering & static_cast<notes::link_set>(~peer.lossy);
         peer.is_ring_sound &= !without_corosync.contains(peer.node_id);
     }
 }
@@ -106,7 +106,7 @@ void episode_world::follow_members() {
 
 void episode_world::find(unsigned node) {
     process& own = daemons_[node];
-    ringd::episode_input input{rules(node), own.input, decision(node), own.findings,
+    paths::episode_input input{rules(node), own.input, decision(node), own.findings,
                                states(node).networks};
     input.patience = detection + 3s;
     input.volume.is_read = !without_volume.contains(node);
@@ -114,7 +114,7 @@ void episode_world::find(unsigned node) {
     if (own.input.has_corosync) {
         input.members.push_back(node);
     }
-    for (const ringd::peer_sight& peer : own.input.peers) {
+    for (const paths::peer_sight& peer : own.input.peers) {
         if (own.input.has_corosync && now() - joined_at_[{node, peer.node_id}] < detection) {
             input.members.push_back(peer.node_id);
         }
@@ -185,12 +185,12 @@ std::vector<control::episode> episode_world::episodes(unsigned node) {
     return daemons_.at(node).list.reply({now(), now().count()}).episodes;
 }
 
-std::vector<std::string> episode_world::told(unsigned node, ringd::episode_kind last) {
+std::vector<std::string> episode_world::told(unsigned node, control::episode_kind last) {
     using boost::describe::enum_to_string;
     std::vector<std::string> lines;
     for (const control::episode& each : episodes(node)) {
         std::string line = enum_to_string(each.kind, "");
-        if (each.reason != ringd::episode_reason::unknown) {
+        if (each.reason != control::episode_reason::unknown) {
             line += fmt::format(" {}", enum_to_string(each.reason, ""));
         }
         line += fmt::format(" n{}{}{}", each.node, each.network.empty() ? "" : " ", each.network);

@@ -27,7 +27,7 @@ class episode_world : public host_world {
     std::vector<control::episode> episodes(unsigned node);
     // Those up to that kind, each as "KIND REASON NODE NETWORK", and how it has ended.
     std::vector<std::string> told(unsigned node,
-                                  ringd::episode_kind last = ringd::episode_kind::node_lost);
+                                  control::episode_kind last = control::episode_kind::node_lost);
     std::string generation(unsigned node) const { return daemons_.at(node).list.generation(); }
 
     id_set without_volume;
@@ -36,17 +36,17 @@ class episode_world : public host_world {
 
   private:
     struct process {
-        ringd::episode_finder finder;
-        ringd::episode_journal journal;
-        ringd::episode_list list{"sim"};
-        ringd::path_input input;
-        std::map<std::pair<unsigned, unsigned>, ringd::network_judge> judges;  // by node and lan
-        ringd::network_findings findings;
+        paths::episode_finder finder;
+        paths::episode_journal journal;
+        paths::episode_list list{"sim"};
+        paths::path_input input;
+        std::map<std::pair<unsigned, unsigned>, sensor::network_judge> judges;  // by node and lan
+        sensor::network_findings findings;
     };
 
     bool passes(unsigned node, const lan& where);
     void probe(unsigned node);
-    void correct(unsigned node, ringd::path_input& input);
+    void correct(unsigned node, paths::path_input& input);
     void follow_members();
     void find(unsigned node);
 
@@ -54,8 +54,8 @@ class episode_world : public host_world {
     std::map<unsigned, process> daemons_;  // those that run
     id_set off_;
     id_set stopped_;
-    std::map<ringd::node_pair, milliseconds> linked_at_;  // by knet, over the network
-    std::map<ringd::node_pair, milliseconds> joined_at_;
+    std::map<paths::node_pair, milliseconds> linked_at_;  // by knet, over the network
+    std::map<paths::node_pair, milliseconds> joined_at_;
     std::mt19937 chance_{2};  // NOLINT(cert-msc32-c,cert-msc51-cpp): each run must be the same
 };
 

@@ -8,7 +8,7 @@
 namespace diskhb::paths_sim::episodes_tests {
 namespace {
 
-using ringd::episode_kind;
+using control::episode_kind;
 using testing::Contains;
 using testing::ElementsAre;
 using testing::IsEmpty;

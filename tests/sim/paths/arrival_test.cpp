@@ -13,15 +13,15 @@ class split_world : public path_world {
     static constexpr milliseconds never = 5min;
 
     explicit split_world(unsigned nodes) : path_world(nodes), count_(nodes) {
-        use(ringd::service_rule::close);
+        use(config::service_rule::close);
         if (nodes == 2) {
             votes = {2, 1, false};
             with_vote = {2};
-            rules(1).arbiter = rules(2).arbiter = ringd::quorum_arbiter::disk;
+            rules(1).arbiter = rules(2).arbiter = config::quorum_arbiter::disk;
         }
         run(30s);
         network.set_all_of(1, nodes, false);
-        ports[1] = ringd::port_state::no_carrier;
+        ports[1] = notes::port_state::no_carrier;
         run(300ms);
     }
 
@@ -81,7 +81,7 @@ TEST(arrival, keeps_out_a_member_whose_corosync_restarts_at_once) {
         world.without_corosync = {1};
         world.run(400ms);
         world.without_corosync.clear();
-        EXPECT_GE(world.time_to_join(), ringd::arrival_policy::first_proof) << nodes;
+        EXPECT_GE(world.time_to_join(), paths::arrival_policy::first_proof) << nodes;
     }
 }
 
@@ -105,7 +105,7 @@ TEST(arrival, admits_a_node_that_the_others_need) {
 
 TEST(arrival, admits_a_host_of_proxmox_without_ha_guests) {
     split_world world(3);
-    world.proxmox = ringd::proxmox_state::idle;
+    world.proxmox = config::proxmox_state::idle;
     world.boot(1);
     EXPECT_LE(world.time_to_join().count(), 2500);
 }
@@ -114,9 +114,9 @@ TEST(arrival, admits_a_host_of_proxmox_without_ha_guests) {
 TEST(arrival, does_not_hold_up_a_cluster_whose_volume_has_only_stalled) {
     split_world world(3);
     world.network = {};
-    world.proxmox = ringd::proxmox_state::with_ha_guests;
+    world.proxmox = config::proxmox_state::with_ha_guests;
     for (unsigned id = 1; id <= 3; ++id) {
-        world.ports[id] = ringd::port_state::no_carrier;
+        world.ports[id] = notes::port_state::no_carrier;
     }
     world.run(60s);
     ASSERT_EQ(world.time_to_join(), 0s);
@@ -143,7 +143,7 @@ TEST(arrival, holds_up_neither_a_member_nor_a_node_whose_services_stay) {
     world.restart(1, false);
     world.run(200ms);  // a step without a view is one without a proof
     EXPECT_EQ(world.time_to_join(), 0s);
-    world.use(ringd::service_rule::stay);
+    world.use(config::service_rule::stay);
     world.run(100ms);
     world.hosts.clear();
     world.boot(1);
@@ -156,7 +156,7 @@ TEST(arrival, raises_no_alarm_for_a_boot_with_a_network) {
     world.run(4s);
     EXPECT_EQ(world.changes(), 0U);
     world.network = graph::whole(3);
-    world.run(ringd::path_policy::views_agree);  // for so long, no episode begins
+    world.run(paths::path_policy::views_agree);  // for so long, no episode begins
     EXPECT_FALSE(world.stands_back(1, 2) || world.stands_back(1, 3));
     const unsigned changes = world.changes();
     world.run(60s);

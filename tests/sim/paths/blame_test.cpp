@@ -7,7 +7,7 @@
 namespace diskhb::paths_sim {
 namespace {
 
-using enum ringd::port_state;
+using enum notes::port_state;
 using ids = std::set<unsigned>;
 
 class blamed_pair : public testing::Test {
@@ -27,7 +27,7 @@ class blamed_pair : public testing::Test {
     path_world world_{2};
 };
 
-ids marked_of_halves(ringd::port_state first, ringd::port_state second, const ids& unread) {
+ids marked_of_halves(notes::port_state first, notes::port_state second, const ids& unread) {
     path_world halves(4);
     halves.without_report = unread;
     halves.network = graph(0b100001);

@@ -12,12 +12,12 @@ namespace {
 
 using enum nic_fault;
 using outsider = lan::outsider;
-using diskhb::rules::own_network;
-using diskhb::rules::ring_gate;
-using ringd::closing_reason;
-using ringd::proxmox_state;
-using ringd::quorum_arbiter;
-using ringd::service_rule;
+using config::proxmox_state;
+using config::quorum_arbiter;
+using config::service_rule;
+using diskhb::notes::ring_gate;
+using diskhb::sensor::own_network;
+using paths::closing_reason;
 
 constexpr milliseconds token = path_world::token;
 constexpr milliseconds wait = service_world::wait;
@@ -103,7 +103,7 @@ TEST(closing, lasts_until_the_network_has_been_sound_for_half_a_minute) {
     closing_world world(3, {shared});
     world.lans[0].nics[1] = cable;
     world.run(wait);
-    EXPECT_EQ(world.choice(2, 1).cause, (ringd::closing_cause{closing_reason::unserved, 1}));
+    EXPECT_EQ(world.choice(2, 1).cause, (paths::closing_cause{closing_reason::unserved, 1}));
     EXPECT_FALSE(world.decision(2).closes_ring_to(3));
     for (int round = 0; round < 2; ++round) {
         world.repair();
@@ -277,12 +277,12 @@ TEST(closing, of_version_0_6_0_is_obeyed) {
         closing_world world(2, {of_cluster, of_clients});
         world.lans[0].nics[1] = cable;
         ASSERT_TRUE(world.is_carried());
-        world.sense = [gate, sensor = world.sense](unsigned node, ringd::path_input& input) {
+        world.sense = [gate, sensor = world.sense](unsigned node, paths::path_input& input) {
             sensor(node, input);
             if (node == 2) {
-                ringd::path_view& theirs = *input.peers.front().view;
+                notes::path_view& theirs = *input.peers.front().view;
                 theirs.entries.front().stands_back = stand_back::time_limit;
-                theirs.entries.front().ring = ringd::ring_offer::no;
+                theirs.entries.front().ring = notes::ring_offer::no;
                 theirs.report->split->gate = gate;
             }
         };
@@ -295,9 +295,9 @@ TEST(closing, of_version_0_6_0_is_obeyed) {
 TEST(closing, comes_before_corosync_gathers_beside_two_nodes_of_version_0_6_0) {
     for (const unsigned older : {0U, 1U, 2U}) {
         closing_world world(3, {shared});
-        world.sense = [older, sensor = world.sense](unsigned node, ringd::path_input& input) {
+        world.sense = [older, sensor = world.sense](unsigned node, paths::path_input& input) {
             sensor(node, input);
-            for (ringd::peer_sight& peer : input.peers) {
+            for (paths::peer_sight& peer : input.peers) {
                 if (node == 3 && peer.node_id <= older && peer.view) {
                     peer.view->report->split->call_sign = 0;
                 }
@@ -424,8 +424,8 @@ TEST(evidence, is_gathered_only_during_a_fault) {
     closing_world world(3, {of_cluster, of_clients});
     world.asked.clear();
     world.run(600s);
-    EXPECT_EQ(world.asked[ringd::question_kind::frame], 0U);
-    EXPECT_LE(world.asked[ringd::question_kind::ping], 41U);
+    EXPECT_EQ(world.asked[sensor::question_kind::frame], 0U);
+    EXPECT_LE(world.asked[sensor::question_kind::ping], 41U);
 }
 
 TEST(evidence, is_never_an_answer_from_before_the_fault) {
@@ -571,7 +571,7 @@ TEST(quorum_disk, leaves_halves_joined_that_cannot_be_ranked) {
     closing_world world(2, {bare});
     world.use_arbiter(quorum_arbiter::disk);
     world.lans[0].nics[1] = silent;
-    world.run(ringd::path_policy::ranked_after + bound);
+    world.run(paths::path_policy::ranked_after + bound);
     EXPECT_TRUE(world.stays_whole(60s));
     world.lans[0].nics[1] = cable;
     EXPECT_TRUE(world.closes_in_time());
@@ -599,14 +599,14 @@ TEST(heavy_loss, mutes_the_link_at_the_worse_node_until_it_is_clean) {
     for (const unsigned nodes : {2U, 3U}) {
         service_world world(nodes);
         world.use(service_rule::close);
-        world.ports[1] = ringd::port_state::unknown;
+        world.ports[1] = notes::port_state::unknown;
         for (unsigned other = 2; other <= nodes; ++other) {
             world.lossy.insert({{1, other}, {other, 1}});
         }
         world.run(60s);
         EXPECT_TRUE(world.choice(1, 2).is_shut);
         EXPECT_EQ(world.choice(1, 2).muted, 0) << "the probes alone may be wrong";
-        world.ports[1] = ringd::port_state::gateway_lost;
+        world.ports[1] = notes::port_state::gateway_lost;
         world.run(200ms);
         world.faulty = world.lossy;
         world.run(200ms);
@@ -627,7 +627,7 @@ TEST(heavy_loss, mutes_the_link_at_the_worse_node_until_it_is_clean) {
 TEST(heavy_loss, mutes_no_link_that_only_flaps) {
     service_world world(2);
     world.use(service_rule::close);
-    world.ports[1] = ringd::port_state::unknown;
+    world.ports[1] = notes::port_state::unknown;
     world.lossy_links_flap = true;
     world.lossy = world.faulty = {{1, 2}, {2, 1}};
     world.run(60s);
@@ -693,15 +693,15 @@ std::vector<lan> draw_lans(std::mt19937& random) {
 }
 
 // Hits the networks that the case names, and returns it.
-ringd::foreseen_case apply(ringd::foreseen_fault fault, closing_world& world, std::size_t at) {
-    ringd::foreseen_case what{fault};
+paths::foreseen_case apply(paths::foreseen_fault fault, closing_world& world, std::size_t at) {
+    paths::foreseen_case what{fault};
     for (lan& each : world.lans) {
-        each.of_switch = fault == ringd::foreseen_fault::switches ? cable : none;
-        each.blocks_nodes = fault == ringd::foreseen_fault::filter && each.is_of_cluster;
+        each.of_switch = fault == paths::foreseen_fault::switches ? cable : none;
+        each.blocks_nodes = fault == paths::foreseen_fault::filter && each.is_of_cluster;
     }
-    if (fault == ringd::foreseen_fault::carrier) {
+    if (fault == paths::foreseen_fault::carrier) {
         world.lans[at].nics[1] = cable;
-        const auto index_of = [](const ringd::network_facts& each) { return each.link.index; };
+        const auto index_of = [](const sensor::network_facts& each) { return each.link.index; };
         what.lost = {std::ranges::find(world.states(1).networks, static_cast<int>(at) + 1, index_of)
                          ->view.key};
     }
@@ -709,19 +709,19 @@ ringd::foreseen_case apply(ringd::foreseen_fault fault, closing_world& world, st
 }
 
 TEST(forecast, agrees_with_what_then_happens) {
-    std::map<ringd::foreseen_outcome, unsigned> seen;
+    std::map<paths::foreseen_outcome, unsigned> seen;
     for (unsigned seed = 0; seed < 240 && !HasFailure(); ++seed) {
         std::mt19937 random(seed);
         closing_world world(2 + seed % 2, draw_lans(random));
-        ringd::view_map views;
+        paths::view_map views;
         for (unsigned node = 1; node <= world.count; ++node) {
             views[node] = &world.decision(node).view.value();
         }
-        const auto what = apply(static_cast<ringd::foreseen_fault>(random() % 3), world,
+        const auto what = apply(static_cast<paths::foreseen_fault>(random() % 3), world,
                                 random() % world.lans.size());
         const auto told = foresee(what, world.rules(1), views, world.votes, world.proxmox);
         ++seen[told];
-        if (told == ringd::foreseen_outcome::keeps_link) {
+        if (told == paths::foreseen_outcome::keeps_link) {
             EXPECT_TRUE(world.stays(&closing_world::is_as_network, 10s) && world.is_whole())
                 << seed;
         } else {

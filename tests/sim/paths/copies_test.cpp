@@ -14,8 +14,8 @@ namespace diskhb::copies_sim {
 namespace {
 
 using namespace std::chrono_literals;
-using ringd::copy_policy;
-using ringd::network_fault;
+using paths::copy_policy;
+using sensor::network_fault;
 using std::chrono::milliseconds;
 
 class copied_flow : public testing::Test {
@@ -44,10 +44,10 @@ class copied_flow : public testing::Test {
         loss_ = receipt_loss_ = 0;
     }
     void SetUp() override { run(1s); }
-    const ringd::flow_verdict& verdict() const { return judge_.verdict(); }
+    const sensor::flow_verdict& verdict() const { return judge_.verdict(); }
 
     copy_policy policy_;
-    ringd::receipt_book book_{UINT32_MAX - 300};
+    notes::receipt_book book_{UINT32_MAX - 300};
     milliseconds now_{1'000'000};
     milliseconds spacing_{2};
     milliseconds one_way_{0};
@@ -59,13 +59,13 @@ class copied_flow : public testing::Test {
     bool is_data_ = true;
     bool may_copy_ = true;
     bool is_receiver_stalled_ = false;
-    std::set<ringd::packet_mark> missing_;  // neither arrived nor copied
-    std::set<ringd::packet_mark> copied_;
+    std::set<notes::packet_mark> missing_;  // neither arrived nor copied
+    std::set<notes::packet_mark> copied_;
     std::chrono::nanoseconds oldest_copy_{0};
 
   private:
     void send() {
-        const ringd::packet_mark mark = ++sent_;
+        const notes::packet_mark mark = ++sent_;
         const std::uint16_t bytes = mark % 3 == 0 ? 1400 : 128;
         policy_.take({now_, 0, mark, bytes, is_data_});
         if (random_.chance(loss_) || bytes > bytes_most_) {
@@ -80,7 +80,7 @@ class copied_flow : public testing::Test {
         });
     }
     void send_receipt() {
-        const auto answer = ringd::parse_receipt(book_.write()).value_or(ringd::receipt());
+        const auto answer = notes::parse_receipt(book_.write()).value_or(notes::receipt());
         if (!random_.chance(receipt_loss_)) {
             events_.emplace(now_ + one_way_, [this, answer] { policy_.take(answer, now_); });
         }
@@ -94,10 +94,10 @@ class copied_flow : public testing::Test {
         }
     }
 
-    ringd::flow_judge judge_;
+    sensor::flow_judge judge_;
     test::sim_random random_{1};
     std::multimap<milliseconds, std::function<void()>> events_;
-    ringd::packet_mark sent_ = 0;
+    notes::packet_mark sent_ = 0;
 };
 
 TEST_F(copied_flow, copies_nothing_on_a_healthy_network_however_long_it_is) {
@@ -188,7 +188,7 @@ TEST(copy_policy, is_due_before_a_packet_is_overdue_and_never_after_its_receipt)
     policy.take({1015ms, 0, 8, 128, true});
     EXPECT_EQ(policy.due_at(1015ms), 1020ms);
     EXPECT_EQ(policy.due_at(2s), never) << "both are too old for a copy";
-    policy.take(ringd::receipt{.count = 2, .marks = {7, 8}}, 1018ms);
+    policy.take(notes::receipt{.count = 2, .marks = {7, 8}}, 1018ms);
     policy.step(1018ms);
     EXPECT_EQ(policy.due_at(1018ms), never);
 }
@@ -251,7 +251,7 @@ TEST_F(copied_flow, raises_no_alarm_for_rare_losses_whether_busy_or_idle) {
 }
 
 TEST(copy_budget, keeps_within_max_iops_and_leaves_a_slow_volume_to_others) {
-    using ringd::copy_budget;
+    using paths::copy_budget;
     const auto batches_in_a_second = [](std::uint32_t max_iops, copy_budget::time write) {
         copy_budget budget;
         unsigned batches = 0;
@@ -271,7 +271,7 @@ TEST(copy_budget, keeps_within_max_iops_and_leaves_a_slow_volume_to_others) {
 }
 
 TEST(receipt, has_the_documented_bytes_and_refuses_others) {
-    ringd::receipt_book book(0x0102);
+    notes::receipt_book book(0x0102);
     book.add(0x0a0b0c0d);
     const auto written = book.write();
     const std::array<std::uint8_t, 12> expected{'d', 'h', 'a', '1', 2, 1, 0, 0, 13, 12, 11, 10};
@@ -279,11 +279,11 @@ TEST(receipt, has_the_documented_bytes_and_refuses_others) {
     std::vector<std::byte> bytes(written.begin(), written.end());
     bytes.resize(500);
     for (std::size_t size = 0; size < bytes.size(); ++size) {
-        EXPECT_EQ(ringd::parse_receipt(std::span(bytes).first(size)).has_value(),
+        EXPECT_EQ(notes::parse_receipt(std::span(bytes).first(size)).has_value(),
                   size >= 12 && size <= 392 && size % 4 == 0)
             << size;
     }
-    EXPECT_FALSE(ringd::parse_receipt(std::span(bytes).subspan(4, 12)));
+    EXPECT_FALSE(notes::parse_receipt(std::span(bytes).subspan(4, 12)));
 }
 
 }  // namespace

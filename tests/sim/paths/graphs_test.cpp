@@ -95,7 +95,7 @@ TEST(random_changes, settle) {
                 world.run(milliseconds(random.below(8000)));
             }
             world.run(20s);
-            world.run(ringd::path_policy::steady_most, 10s);
+            world.run(paths::path_policy::steady_most, 10s);
             world.run(1s);
             ASSERT_TRUE(has_settled_well(world, nodes, 100ms)) << ", seed " << seed;
         }

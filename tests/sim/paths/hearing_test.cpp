@@ -8,8 +8,8 @@
 namespace diskhb::paths_sim::hearing_tests {
 namespace {
 
-using ringd::answer;
-using ringd::question_kind;
+using sensor::answer;
+using sensor::question_kind;
 
 const net::ip_address other{net::ip_family::v4, {192, 0, 2, 2}};
 constexpr int nic = 1;
@@ -20,10 +20,10 @@ class split_network : public testing::Test {
   protected:
     // Whether the other node is heard after so many steps with these answers.
     bool run(unsigned steps, const std::vector<answer>& answers, bool has_carrier = true) {
-        const std::array missed{ringd::missed_node{2, frame.token, other}};
+        const std::array missed{sensor::missed_node{2, frame.token, other}};
         bool is_heard = false;
         for (unsigned step = 0; step < steps; ++step) {
-            ringd::question_list questions;
+            sensor::question_list questions;
             is_heard = !hearing_
                             .step({nic, other.family, true, true, false, has_carrier}, missed,
                                   answers, questions)
@@ -33,7 +33,7 @@ class split_network : public testing::Test {
     }
 
   private:
-    ringd::node_hearing hearing_;
+    sensor::node_hearing hearing_;
 };
 
 TEST_F(split_network, takes_only_the_frames_of_that_node_on_that_nic) {
@@ -61,7 +61,7 @@ TEST_F(split_network, remembers_pings_whose_replies_have_gone_into_the_ring) {
 }
 
 TEST(guests_vlans, must_all_pass_a_node_again_and_again) {
-    ringd::vlan_hearing hearing({30, 40});
+    sensor::vlan_hearing hearing({30, 40});
     EXPECT_FALSE(hearing.take({1, 4711}));
     EXPECT_FALSE(hearing.take({30, 4711}));
     EXPECT_FALSE(hearing.take({40, 4712})) << "that is another node";
@@ -72,13 +72,13 @@ TEST(guests_vlans, must_all_pass_a_node_again_and_again) {
 }
 
 TEST(guests_vlans, of_another_node_get_frames_too) {
-    ringd::vlan_hearing hearing({});
+    sensor::vlan_hearing hearing({});
     EXPECT_TRUE(hearing.take({30, 4711}));
     EXPECT_EQ(hearing.called(), std::set<std::uint16_t>{30});
     for (std::uint16_t vlan_id = 1; vlan_id < 4000; ++vlan_id) {
         hearing.take({vlan_id, vlan_id});
     }
-    EXPECT_EQ(hearing.called().size(), ringd::vlan_hearing::called_most);
+    EXPECT_EQ(hearing.called().size(), sensor::vlan_hearing::called_most);
 }
 
 }  // namespace

@@ -31,9 +31,9 @@ host_world::host_world(unsigned nodes, std::vector<lan> networks, bool has_netwo
       lans(std::move(networks)),
       nodes_(nodes),
       has_network_manager_(has_network_manager) {
-    sense = [this](unsigned node, ringd::path_input& input) { step_sensor(node, input); };
+    sense = [this](unsigned node, paths::path_input& input) { step_sensor(node, input); };
     if (std::ranges::any_of(lans, &lan::has_qnetd)) {
-        use_arbiter(ringd::quorum_arbiter::qdevice);
+        use_arbiter(config::quorum_arbiter::qdevice);
     }
     run(20s);
 }
@@ -134,7 +134,7 @@ void host_world::read(unsigned node, host& own) {
     std::vector<unsigned> causes{active, static_cast<unsigned>(now() / 10s)};
     net::link_addresses links;
     std::set<net::ip_address> of_nodes;
-    std::optional<ringd::way_out> qnetd;
+    std::optional<sensor::way_out> qnetd;
     for (std::size_t at = 0; at < lans.size(); ++at) {
         causes.push_back(static_cast<unsigned>(fault_of(node, lans[at])));
         causes.push_back(lans[at].withdraws_service ? 1 : 0);
@@ -153,10 +153,10 @@ void host_world::read(unsigned node, host& own) {
     }
 }
 
-std::optional<ringd::answer> host_world::reply_to(unsigned node, const ringd::question& one) {
+std::optional<sensor::answer> host_world::reply_to(unsigned node, const sensor::question& one) {
     const auto at = static_cast<std::size_t>(one.interface_index - 1);
     const lan& where = lans.at(at);
-    const bool is_ping = one.kind == ringd::question_kind::ping;
+    const bool is_ping = one.kind == sensor::question_kind::ping;
     const auto passes = [&](unsigned by) {
         const nic_fault fault = fault_of(by, where);
         return fault == nic_fault::none || (fault == nic_fault::loss && random_() % 100 < 16) ||
@@ -177,7 +177,8 @@ std::optional<ringd::answer> host_world::reply_to(unsigned node, const ringd::qu
         (is_ping && number == gateway_host && !has_budget(where))) {
         return std::nullopt;
     }
-    return ringd::answer{one.kind, one.interface_index, one.address, one.token, mac_of(at, number)};
+    return sensor::answer{one.kind, one.interface_index, one.address, one.token,
+                          mac_of(at, number)};
 }
 
 void host_world::broadcast(unsigned node, int index) {
@@ -191,7 +192,7 @@ void host_world::broadcast(unsigned node, int index) {
     };
     for (auto& [other, there] : hosts_) {
         if (other != node && passes(node) && passes(other)) {
-            there.answers.push_back({ringd::question_kind::frame, index, {}, node});
+            there.answers.push_back({sensor::question_kind::frame, index, {}, node});
         }
     }
 }
@@ -207,7 +208,7 @@ bool host_world::has_budget(const lan& where) {
     return true;
 }
 
-bool host_world::passes_relay(const ringd::question& one) {
+bool host_world::passes_relay(const sensor::question& one) {
     const lan& where = lans.at(static_cast<std::size_t>(one.interface_index - 1));
     const bool is_gateway = one.address.bytes[3] == gateway_host;
     return (is_gateway ? where.gateway : where.client) == outsider::answers &&
@@ -216,44 +217,44 @@ bool host_world::passes_relay(const ringd::question& one) {
 }
 
 // Some neighbour is always willing.
-ringd::relay_input host_world::relay_of(unsigned node, host& own) const {
-    ringd::relay_input relay{has_relay, {}, std::exchange(own.relayed_answers, {})};
+sensor::relay_input host_world::relay_of(unsigned node, host& own) const {
+    sensor::relay_input relay{has_relay, {}, std::exchange(own.relayed_answers, {})};
     for (std::size_t at = 0; has_relay && at < lans.size(); ++at) {
         const nic_fault fault = fault_of(node, lans[at]);
         if ((fault == nic_fault::cable || fault == nic_fault::silent) &&
-            choice(node, node == 1 ? 2 : 1).gate != diskhb::rules::ring_gate::closed) {
+            choice(node, node == 1 ? 2 : 1).gate != diskhb::notes::ring_gate::closed) {
             relay.relayed[index_of(at)] =
-                forwards ? ringd::relay_state::forwards : ringd::relay_state::complete;
+                forwards ? sensor::relay_state::forwards : sensor::relay_state::complete;
         }
     }
     return relay;
 }
 
-void host_world::step_sensor(unsigned node, ringd::path_input& input) {
+void host_world::step_sensor(unsigned node, paths::path_input& input) {
     if (node == 1) {
         follow_wiring();
     }
     host& own = hosts_[node];
     read(node, own);
-    ringd::host_input sensed = ringd::host_input_of(input.peers, decision(node));
+    sensor::host_input sensed = paths::host_input_of(input.peers, decision(node));
     sensed.answers = std::exchange(own.answers, {});
     sensed.relay = relay_of(node, own);
     own.questions.begin_step();
     own.sensor.name_clients(client_networks);
     own.states = own.sensor.step(sensed, own.questions);
-    for (const ringd::question& each : own.questions.take()) {
+    for (const sensor::question& each : own.questions.take()) {
         asked[each.kind] += node == 1 ? 1 : 0;
-        if (each.kind == ringd::question_kind::frame) {
+        if (each.kind == sensor::question_kind::frame) {
             broadcast(node, each.interface_index);
             if (node == 2 &&
                 lans.at(static_cast<std::size_t>(each.interface_index - 1)).has_idle_client) {
-                own.answers.push_back({ringd::question_kind::overheard,
+                own.answers.push_back({sensor::question_kind::overheard,
                                        each.interface_index,
                                        {net::ip_family::v4, {203, 0, 113, 9}},
                                        0,
                                        {2, 9, 9, 9, 9, 9}});
             }
-        } else if (each.kind == ringd::question_kind::relayed_ping) {
+        } else if (each.kind == sensor::question_kind::relayed_ping) {
             if (passes_relay(each)) {
                 own.relayed_answers.push_back(
                     {each.kind, each.interface_index, each.address, each.token});

@@ -47,7 +47,7 @@ class host_world : public service_world {
     bool can_serve(unsigned node) const;
     void repair();
     void forget(unsigned node) { hosts_.erase(node); }  // as a new diskhbd does
-    const ringd::host_states& states(unsigned node) const { return hosts_.at(node).states; }
+    const sensor::host_states& states(unsigned node) const { return hosts_.at(node).states; }
 
     std::vector<lan> lans;
     unsigned active = 1;
@@ -55,16 +55,16 @@ class host_world : public service_world {
     bool forwards = false;
     std::vector<std::string> client_networks;
     // Changes what the sensor of a node has found.
-    std::function<void(unsigned node, diskhb::rules::own_network&)> distort;
-    std::map<ringd::question_kind, unsigned> asked;  // by node 1
+    std::function<void(unsigned node, diskhb::sensor::own_network&)> distort;
+    std::map<sensor::question_kind, unsigned> asked;  // by node 1
 
   private:
     struct host {
-        ringd::host_sensor sensor;
-        ringd::question_list questions;
-        ringd::host_states states;
-        std::vector<ringd::answer> answers;
-        std::vector<ringd::answer> relayed_answers;
+        sensor::host_sensor sensor;
+        sensor::question_list questions;
+        sensor::host_states states;
+        std::vector<sensor::answer> answers;
+        std::vector<sensor::answer> relayed_answers;
         std::vector<unsigned> read;  // what the last reading depended on
     };
 
@@ -73,12 +73,12 @@ class host_world : public service_world {
     void follow_wiring();
     net::host_network tables_of(unsigned node) const;
     void read(unsigned node, host& own);
-    std::optional<ringd::answer> reply_to(unsigned node, const ringd::question& one);
+    std::optional<sensor::answer> reply_to(unsigned node, const sensor::question& one);
     void broadcast(unsigned node, int index);
     bool has_budget(const lan& where);
-    bool passes_relay(const ringd::question& one);
-    ringd::relay_input relay_of(unsigned node, host& own) const;
-    void step_sensor(unsigned node, ringd::path_input& input);
+    bool passes_relay(const sensor::question& one);
+    sensor::relay_input relay_of(unsigned node, host& own) const;
+    void step_sensor(unsigned node, paths::path_input& input);
 
     unsigned nodes_;
     bool has_network_manager_;

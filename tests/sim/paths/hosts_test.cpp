@@ -9,8 +9,8 @@ namespace {
 
 using enum nic_fault;
 using outsider = lan::outsider;
-using diskhb::rules::network_state;
-using ringd::question_kind;
+using diskhb::notes::network_state;
+using sensor::question_kind;
 
 constexpr milliseconds wait = service_world::wait;
 const lan shared{true, true, outsider::answers, outsider::answers};
@@ -134,7 +134,7 @@ TEST(clients, keep_out_a_node_that_boots_without_their_network) {
         host_world world(2, {bare, management});
         world.lans[0].nics[1] = fault;
         world.run(wait + 2s);
-        world.use(ringd::service_rule::close);
+        world.use(config::service_rule::close);
         world.forget(1);
         world.boot(1);
         for (int step = 0; step < 600; ++step) {
@@ -203,7 +203,7 @@ TEST(halves, are_told_apart_by_qnetd_before_its_vote_ends) {
     host_world world(2, {network});
     world.lans[0].is_first_room_cut = true;
     EXPECT_EQ(outcome(world), id_set{1});
-    EXPECT_EQ(world.decision(2).blamed.cause, ringd::shortfall::quorum_device);
+    EXPECT_EQ(world.decision(2).blamed.cause, paths::shortfall::quorum_device);
 }
 
 // The first network has the services. Somebody there answers pings, or nothing could tell.

@@ -7,10 +7,10 @@
 namespace diskhb::paths_sim::likeness_tests {
 namespace {
 
-using diskhb::rules::network_report;
-using diskhb::rules::standing;
-using enum diskhb::rules::standing;
-using ringd::path_view;
+using diskhb::notes::network_report;
+using diskhb::notes::standing;
+using enum diskhb::notes::standing;
+using notes::path_view;
 
 // With a network of clients for each standing.
 path_view view_with(const std::vector<standing>& standings) {
@@ -29,15 +29,15 @@ path_view view_with(const std::vector<standing>& standings) {
 }
 
 bool are_alike(const std::vector<path_view>& all) {
-    ringd::view_map views;
+    paths::view_map views;
     for (const path_view& each : all) {
         views.emplace(views.size() + 1, &each);
     }
-    return !ringd::odd_node(views, ringd::proxmox_state::none);
+    return !paths::odd_node(views, config::proxmox_state::none);
 }
 
 path_view as_read(const path_view& view) {
-    return ringd::parse_path_view(encode(view).bytes()).value_or(path_view());
+    return notes::parse_path_view(encode(view).bytes()).value_or(path_view());
 }
 
 TEST(likeness, is_to_be_served_or_to_share_one_loss) {
@@ -57,7 +57,7 @@ TEST(likeness, is_to_be_served_or_to_share_one_loss) {
 }
 
 TEST(likeness, a_lost_carrier_proves_nothing_if_the_addresses_go_with_it) {
-    ringd::path_rules settings;
+    config::path_rules settings;
     settings.node_id = 1;
     settings.votes = {{1, 1}, {2, 1}, {3, 1}};
     const auto is_proven_with = [&](standing stands, bool loses_addresses) {
@@ -65,10 +65,10 @@ TEST(likeness, a_lost_carrier_proves_nothing_if_the_addresses_go_with_it) {
         path_view last = view_with({stands});
         last.report->networks.at(0).loses_addresses = loses_addresses;
         last = as_read(last);
-        ringd::vote_count votes;
+        config::vote_count votes;
         votes.needed = 2;
-        return is_proven(ringd::map_of(settings, {{1, &other}, {2, &other}, {3, &last}}, votes, {},
-                                       ringd::proxmox_state::none)
+        return is_proven(paths::map_of(settings, {{1, &other}, {2, &other}, {3, &last}}, votes, {},
+                                       config::proxmox_state::none)
                              .verdict);
     };
     for (const standing each : {no_carrier, relayed, silent, hears}) {
@@ -114,17 +114,17 @@ std::vector<std::byte> older_note(path_view view, unsigned bits) {
     return bytes;
 }
 
-path_view of_older_node(rules::network_state state, std::uint32_t reached, unsigned bits = 3) {
+path_view of_older_node(notes::network_state state, std::uint32_t reached, unsigned bits = 3) {
     path_view view = view_with({unknown});
     view.report->networks[0].state = state;
     for (const std::uint32_t node_id : {1U, 2U, 3U}) {
         view.entries.push_back({.node_id = node_id, .has_network = node_id == reached});
     }
-    return ringd::parse_path_view(older_note(view, bits)).value_or(path_view());
+    return notes::parse_path_view(older_note(view, bits)).value_or(path_view());
 }
 
 TEST(likeness, beside_version_0_6_0_needs_a_proven_relay) {
-    using rules::network_state;
+    using notes::network_state;
     const path_view reaches_second = of_older_node(network_state::answers, 2);
     const path_view reaches_first = of_older_node(network_state::answers, 1);
     const path_view alone = of_older_node(network_state::answers, 0);
@@ -148,7 +148,7 @@ TEST(standings, tell_version_0_6_0_whether_all_networks_are_served) {
     };
     const auto beside = [](standing second) {
         path_view view = view_with({hears, second});
-        view.report.value().networks.at(0).state = rules::network_state::answers;
+        view.report.value().networks.at(0).state = notes::network_state::answers;
         return view;
     };
     for (const standing each : {unknown, no_carrier, silent, lossy}) {
@@ -156,13 +156,13 @@ TEST(standings, tell_version_0_6_0_whether_all_networks_are_served) {
     }
     path_view view = beside(relayed);
     network_report& report = view.report.value();
-    report.networks.at(1).state = rules::network_state::no_carrier;
+    report.networks.at(1).state = notes::network_state::no_carrier;
     EXPECT_EQ(bits_of(view), 3U);
-    report.split = {.gate = rules::ring_gate::closed};
+    report.split = {.gate = notes::ring_gate::closed};
     EXPECT_EQ(bits_of(view), 1U);
-    report.split = {.gate = rules::ring_gate::open};
-    for (const auto each : {rules::network_state::silent, rules::network_state::unknown,
-                            rules::network_state::without_gateway}) {
+    report.split = {.gate = notes::ring_gate::open};
+    for (const auto each : {notes::network_state::silent, notes::network_state::unknown,
+                            notes::network_state::without_gateway}) {
         report.networks.at(0).state = each;
         EXPECT_EQ(bits_of(view), 1U);
     }
@@ -175,7 +175,7 @@ TEST(standings, survive_the_note_and_are_unknown_where_it_is_cut_off) {
     EXPECT_EQ(as_read(view), view);
     const node_note note = encode(view);
     for (std::size_t size = 0; size < note.bytes().size(); ++size) {
-        const auto cut = ringd::parse_path_view(note.bytes().first(size));
+        const auto cut = notes::parse_path_view(note.bytes().first(size));
         EXPECT_TRUE(!cut || !cut->report || cut->report->networks.back().stands == unknown) << size;
     }
 }

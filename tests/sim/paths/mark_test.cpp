@@ -7,7 +7,7 @@
 namespace diskhb::paths_sim::mark_tests {
 namespace {
 
-using ringd::port_state;
+using notes::port_state;
 constexpr milliseconds wait = service_world::wait;
 constexpr milliseconds token = service_world::token;
 

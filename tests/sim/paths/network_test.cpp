@@ -11,8 +11,8 @@ namespace diskhb::paths_sim {
 namespace {
 
 using namespace std::chrono_literals;
-using ringd::network_fault;
-using ringd::network_judge;
+using sensor::network_fault;
+using sensor::network_judge;
 
 class judged_network : public testing::Test {
   protected:
@@ -23,10 +23,11 @@ class judged_network : public testing::Test {
         const network_fault before = fault();
         for (; duration > 0ms; duration -= network_judge::probe_interval) {
             const std::uint64_t round = judge_.begin_round({is_down_for_knet_, mtu_});
-            const ringd::size_test test = judge_.size_test_due();
+            const sensor::size_test test = judge_.size_test_due();
             for (const bool is_large : {false, true}) {
-                const bool is_sent = !is_large || test == ringd::size_test::separate;
-                const bool fits = mtu_ <= limit_ || (!is_large && test != ringd::size_test::padded);
+                const bool is_sent = !is_large || test == sensor::size_test::separate;
+                const bool fits =
+                    mtu_ <= limit_ || (!is_large && test != sensor::size_test::padded);
                 if (is_sent && !random_.chance(loss_) && fits) {
                     waiting_.push_back({round, is_large, round_trip_, life_});
                 }
@@ -58,7 +59,7 @@ class judged_network : public testing::Test {
 
     network_judge judge_;
     test::sim_random random_{1};
-    std::vector<ringd::probe_reply> waiting_;
+    std::vector<sensor::probe_reply> waiting_;
     double loss_ = 0;
     std::uint32_t mtu_ = 1472;
     std::uint32_t limit_ = 1472;

@@ -5,11 +5,11 @@ namespace diskhb::paths_sim {
 namespace {
 
 // What a sensor would report with this summary.
-diskhb::rules::network_report report_of(const diskhb::rules::own_network& summary) {
-    using enum diskhb::rules::network_state;
+diskhb::notes::network_report report_of(const diskhb::sensor::own_network& summary) {
+    using enum diskhb::notes::network_state;
     using net::client_sign;
     constexpr std::array states{unknown, no_carrier, silent, answers};
-    diskhb::rules::network_report report{
+    diskhb::notes::network_report report{
         {{{1},
           summary.serves_nodes_alone ? client_sign::none : client_sign::possible,
           states.at(static_cast<std::size_t>(summary.port))}}};
@@ -21,18 +21,18 @@ diskhb::rules::network_report report_of(const diskhb::rules::own_network& summar
 }
 
 // A node whose gateway answers hears the others whose gateways do.
-std::vector<diskhb::rules::network_contact> contacts_of(const diskhb::rules::own_network& summary,
-                                                        const std::set<std::uint32_t>& answered) {
-    const auto contact = [&](ringd::port_state port) {
-        return diskhb::rules::network_contact{
-            port != ringd::port_state::no_carrier, true, port == ringd::port_state::gateway_lost,
+std::vector<diskhb::sensor::network_contact> contacts_of(const diskhb::sensor::own_network& summary,
+                                                         const std::set<std::uint32_t>& answered) {
+    const auto contact = [&](notes::port_state port) {
+        return diskhb::sensor::network_contact{
+            port != notes::port_state::no_carrier, true, port == notes::port_state::gateway_lost,
             false,
-            port == ringd::port_state::gateway_answers ? answered : std::set<std::uint32_t>()};
+            port == notes::port_state::gateway_answers ? answered : std::set<std::uint32_t>()};
     };
     std::vector all{contact(summary.port)};
     if (summary.serves_nodes_alone) {
-        all.push_back(contact(summary.has_lost_other_network ? ringd::port_state::gateway_lost
-                                                             : ringd::port_state::gateway_answers));
+        all.push_back(contact(summary.has_lost_other_network ? notes::port_state::gateway_lost
+                                                             : notes::port_state::gateway_answers));
     }
     return all;
 }
@@ -79,7 +79,7 @@ path_world::path_world(unsigned nodes)
     }
 }
 
-void path_world::use(ringd::service_rule rule) {
+void path_world::use(config::service_rule rule) {
     for (node& each : nodes_) {
         each.rules.services = rule;
     }
@@ -112,7 +112,7 @@ void path_world::run(milliseconds duration, milliseconds step_time) {
 
 void path_world::step(unsigned id) {
     node& own = nodes_[id - 1];
-    ringd::path_input input{!without_corosync.contains(id),
+    paths::path_input input{!without_corosync.contains(id),
                             !without_tap.contains(id),
                             votes,
                             {},
@@ -129,12 +129,12 @@ void path_world::step(unsigned id) {
         if (other == id) {
             continue;
         }
-        ringd::peer_sight& sight = input.peers.emplace_back();
+        paths::peer_sight& sight = input.peers.emplace_back();
         sight.node_id = other;
         if (const auto heard = own.heard.find(other); heard != own.heard.end()) {
             sight.silent_for = now_ - heard->second.at;
             sight.incarnation = heard->second.incarnation;
-            sight.view = ringd::parse_path_view(heard->second.note.bytes());
+            sight.view = notes::parse_path_view(heard->second.note.bytes());
         }
         // knet keeps the link over a ring up for seconds after the ring has stalled.
         sight.is_ring_sound = is_ring_sound && !without_corosync.contains(other) &&
@@ -162,7 +162,7 @@ void path_world::step(unsigned id) {
         for (unsigned other = 1; other <= nodes_.size(); ++other) {
             if (hosts[other].serves_nodes_alone
                     ? !hosts[other].has_lost_other_network
-                    : ports[other] == ringd::port_state::gateway_answers) {
+                    : ports[other] == notes::port_state::gateway_answers) {
                 answered.insert(other);
             }
         }
@@ -172,9 +172,9 @@ void path_world::step(unsigned id) {
     if (without_report.contains(id)) {
         input.network.report.reset();
     }
-    const ringd::path_decision& decision = own.policy.step(own.rules, input, now_);
+    const paths::path_decision& decision = own.policy.step(own.rules, input, now_);
     for (const auto& [other, now] : decision.peers) {
-        const ringd::peer_choice& before = choice(id, other);
+        const paths::peer_choice& before = choice(id, other);
         changes_ += now.stands_back != before.stands_back || now.avoided != before.avoided ? 1 : 0;
     }
     own.decision = decision;
@@ -182,7 +182,7 @@ void path_world::step(unsigned id) {
 
 void path_world::restart(unsigned id, bool has_record) {
     node& own = nodes_[id - 1];
-    ringd::path_policy fresh;
+    paths::path_policy fresh;
     if (has_record) {
         fresh.resume(own.policy.remembered(), own.decision.blamed, now_);
     }
@@ -200,7 +200,7 @@ void path_world::boot(unsigned id, milliseconds delay) {
 }
 
 bool path_world::is_closed(unsigned one, unsigned other) const {
-    const ringd::path_decision& decision = nodes_[one - 1].decision;
+    const paths::path_decision& decision = nodes_[one - 1].decision;
     return decision.peers.contains(other) && !decision.passes_corosync_to(other);
 }
 
@@ -214,8 +214,8 @@ std::set<unsigned> path_world::marked() const {
     return found;
 }
 
-const ringd::peer_choice& path_world::choice(unsigned id, unsigned other) const {
-    static const ringd::peer_choice none;
+const paths::peer_choice& path_world::choice(unsigned id, unsigned other) const {
+    static const paths::peer_choice none;
     const auto& choices = nodes_[id - 1].decision.peers;
     const auto found = choices.find(other);
     return found == choices.end() ? none : found->second;

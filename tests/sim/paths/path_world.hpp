@@ -12,7 +12,7 @@
 namespace diskhb::paths_sim {
 
 using namespace std::chrono_literals;
-using ringd::stand_back;
+using notes::stand_back;
 using std::chrono::milliseconds;
 
 // The pairs of nodes that something connects.
@@ -48,45 +48,45 @@ class path_world {
 
     explicit path_world(unsigned nodes);
 
-    void run(milliseconds duration, milliseconds step = ringd::path_policy::step_interval);
+    void run(milliseconds duration, milliseconds step = paths::path_policy::step_interval);
     void restart(unsigned node, bool has_record = true);
     // The node forgets all, and its Corosync starts after `delay`.
     void boot(unsigned node, milliseconds delay = 300ms);
-    const ringd::peer_choice& choice(unsigned node, unsigned other) const;
+    const paths::peer_choice& choice(unsigned node, unsigned other) const;
     // What Corosync can use: the network, and the ring unless it stands back.
     graph reach() const;
     bool stands_back(unsigned one, unsigned other) const;
     bool avoids(unsigned one, unsigned other) const;
     std::set<unsigned> marked() const;  // as cut off
-    const ringd::path_decision& decision(unsigned node) const { return nodes_[node - 1].decision; }
+    const paths::path_decision& decision(unsigned node) const { return nodes_[node - 1].decision; }
     milliseconds now() const { return now_; }
     // How often any choice has changed.
     unsigned changes() const { return changes_; }
-    void use(ringd::service_rule rule);  // on all nodes
-    ringd::path_rules& rules(unsigned node) { return nodes_[node - 1].rules; }
+    void use(config::service_rule rule);  // on all nodes
+    config::path_rules& rules(unsigned node) { return nodes_[node - 1].rules; }
 
     graph network;
     graph ring;
-    std::set<ringd::node_pair> faulty;  // the first node finds the network to the second faulty
-    std::set<ringd::node_pair> lossy;   // likewise, and it loses many probes
+    std::set<paths::node_pair> faulty;  // the first node finds the network to the second faulty
+    std::set<paths::node_pair> lossy;   // likewise, and it loses many probes
     bool lossy_links_flap = false;      // they work for half a second now and then
     std::set<unsigned> without_corosync;
     std::set<unsigned> without_tap;
     std::set<unsigned> without_answers;  // to their probes, although knet has a link
     std::set<unsigned> without_link;     // the opposite
-    std::map<unsigned, ringd::port_state> ports;
-    std::map<unsigned, diskhb::rules::own_network> hosts;  // but for the port and the report
-    std::set<unsigned> without_report;                     // as before the host has been read
+    std::map<unsigned, notes::port_state> ports;
+    std::map<unsigned, diskhb::sensor::own_network> hosts;  // but for the port and the report
+    std::set<unsigned> without_report;                      // as before the host has been read
     // Replaces those three by a sensor.
-    std::function<void(unsigned node, ringd::path_input&)> sense;
-    ringd::proxmox_state proxmox = ringd::proxmox_state::none;
+    std::function<void(unsigned node, paths::path_input&)> sense;
+    config::proxmox_state proxmox = config::proxmox_state::none;
     milliseconds knet_delay{0};  // until it gives a silent link up
     bool waits_for_all = false;  // a new Corosync
     bool is_drill = false;
     bool are_notes_hidden = false;  // as on a sealed volume right after a stall
     std::set<unsigned> old;         // nodes that have no policy
     std::set<unsigned> with_vote;   // of the quorum device
-    ringd::vote_count votes;
+    config::vote_count votes;
     bool is_ring_sound = true;
 
   private:
@@ -96,9 +96,9 @@ class path_world {
         std::uint64_t incarnation = 0;
     };
     struct node {
-        ringd::path_rules rules;
-        ringd::path_policy policy;
-        ringd::path_decision decision;
+        config::path_rules rules;
+        paths::path_policy policy;
+        paths::path_decision decision;
         std::map<unsigned, beat> heard;
         std::uint64_t incarnation = 0;
         unsigned members = 1;

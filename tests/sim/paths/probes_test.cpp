@@ -11,8 +11,8 @@ namespace diskhb::paths_sim::probes_tests {
 namespace {
 
 using namespace std::chrono_literals;
-using ringd::probe_datagram;
-using ringd::probe_rounds;
+using sensor::probe_datagram;
+using sensor::probe_rounds;
 using nanoseconds = std::chrono::nanoseconds;
 
 class probing_pair : public testing::Test {
@@ -30,7 +30,7 @@ class probing_pair : public testing::Test {
         unsigned sent = 0;
         unsigned missed_most = 0;
 
-        ringd::network_verdict verdict() const { return rounds.findings().at(other).verdict; }
+        sensor::network_verdict verdict() const { return rounds.findings().at(other).verdict; }
     };
 
     probing_pair() {
@@ -73,7 +73,7 @@ class probing_pair : public testing::Test {
         own.next_step += 100ms + (random_.chance(late_share_) ? 3ms : 0ms);
         for (; !own.socket.empty() && own.socket.front().at <= now_; own.socket.pop_front()) {
             auto bytes = std::span(own.socket.front().bytes);
-            auto found = ringd::parse_probe_datagram(
+            auto found = sensor::parse_probe_datagram(
                 own.is_release ? bytes.first(probe_datagram::reply_bytes) : bytes);
             ASSERT_TRUE(found && own.rounds.knows(found->probe));
             own.rounds.take(as_known_to(own, found.value_or(probe_datagram())),
@@ -167,11 +167,11 @@ TEST_F(probing_pair, finds_a_size_limit_and_then_loses_no_further_probe) {
 TEST_F(probing_pair, takes_no_probe_that_is_shorter_than_its_reply) {
     probe_datagram datagram{{false, nodes_[0].other, nodes_[1].other, 7}, 0, 9, {{{1, 2}, {3, 4}}}};
     const auto bytes = encode(datagram, 0);
-    EXPECT_EQ(ringd::parse_probe_datagram(bytes), datagram);
+    EXPECT_EQ(sensor::parse_probe_datagram(bytes), datagram);
     EXPECT_FALSE(
-        ringd::parse_probe_datagram(std::span(bytes).first(probe_datagram::reply_bytes - 1)));
+        sensor::parse_probe_datagram(std::span(bytes).first(probe_datagram::reply_bytes - 1)));
     datagram.answers = {};
-    EXPECT_EQ(ringd::parse_probe_datagram(std::span(bytes).first(bytes.size() - 1)), datagram);
+    EXPECT_EQ(sensor::parse_probe_datagram(std::span(bytes).first(bytes.size() - 1)), datagram);
 }
 
 }  // namespace

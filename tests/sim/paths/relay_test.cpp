@@ -12,7 +12,7 @@ using outsider = lan::outsider;
 const lan shared{true, true, outsider::answers, outsider::answers};
 const lan of_clients{false, true, outsider::answers, outsider::answers};
 
-void pull_cables(host_world& world, ringd::service_rule rule = ringd::service_rule::close) {
+void pull_cables(host_world& world, config::service_rule rule = config::service_rule::close) {
     world.has_relay = true;
     world.use(rule);
     world.run(2s);
@@ -129,17 +129,17 @@ TEST(relayed_services, leave_if_the_relay_works_only_now_and_then) {
 
 // In a whole world, the node stays out without this rule too.
 TEST(arrival_policy, begins_its_wait_when_it_hears_the_others) {
-    ringd::arrival_policy policy;
+    paths::arrival_policy policy;
     for (milliseconds now = 100ms; now <= 20s; now += 100ms) {
         policy.step({.may_close = true, .has_corosync = true, .hears_others = now > 10s}, now,
                     100ms);
-        ASSERT_EQ(policy.is_arriving(), now < 10s + ringd::arrival_policy::first_proof)
+        ASSERT_EQ(policy.is_arriving(), now < 10s + paths::arrival_policy::first_proof)
             << now.count();
     }
 }
 
 TEST(arrival_policy, waits_for_the_views_before_it_admits_a_new_node) {
-    ringd::arrival_policy policy;
+    paths::arrival_policy policy;
     for (milliseconds now = 100ms; now <= 3s; now += 100ms) {
         policy.step({.may_close = true,
                      .needs_proof = true,
@@ -147,7 +147,7 @@ TEST(arrival_policy, waits_for_the_views_before_it_admits_a_new_node) {
                      .hears_others = true,
                      .is_proven = true},
                     now, 100ms);
-        ASSERT_EQ(policy.is_arriving(), now < ringd::arrival_policy::first_proof) << now.count();
+        ASSERT_EQ(policy.is_arriving(), now < paths::arrival_policy::first_proof) << now.count();
     }
 }
 
@@ -162,7 +162,7 @@ TEST(relayed_services, stay_without_proof_while_corosync_has_its_own_network) {
 
 TEST(relayed_services, that_the_owner_wants_moved_stay_while_no_relay_is_needed) {
     host_world world(2, {{true}, of_clients});
-    pull_cables(world, ringd::service_rule::move);
+    pull_cables(world, config::service_rule::move);
     world.lans[1].nics.clear();
     world.run(60s);
     EXPECT_EQ(world.changes(), 0U);
@@ -170,7 +170,7 @@ TEST(relayed_services, that_the_owner_wants_moved_stay_while_no_relay_is_needed)
 
 TEST(relayed_services, leave_if_the_owner_wants_them_moved) {
     host_world world(2, {shared});
-    pull_cables(world, ringd::service_rule::move);
+    pull_cables(world, config::service_rule::move);
     expect_usual_close(world);
 }
 

@@ -51,7 +51,7 @@ TEST_F(three_nodes, split_at_once_if_a_node_with_network_has_long_had_no_ring) {
     world_.run(600ms);
     EXPECT_TRUE(is_node_1_apart());
     EXPECT_EQ(world_.choice(2, 1).stands_back, stand_back::partial);
-    EXPECT_EQ(world_.choice(2, 1).gap, ringd::node_pair(3, 1));
+    EXPECT_EQ(world_.choice(2, 1).gap, paths::node_pair(3, 1));
     EXPECT_TRUE(world_.choice(1, 2).is_in_effect);
     world_.network = graph::whole(3);
     world_.run(200ms);
@@ -249,7 +249,7 @@ TEST_F(three_nodes, copy_only_to_a_node_that_acknowledges) {
 }
 
 TEST_F(three_nodes, copy_nothing_while_the_ring_falters) {
-    stall(1, ringd::path_policy::falter);
+    stall(1, paths::path_policy::falter);
     EXPECT_FALSE(world_.choice(1, 2).may_copy);
     world_.run(100ms);
     EXPECT_TRUE(world_.choice(1, 2).may_copy);
@@ -266,7 +266,7 @@ TEST_F(three_nodes, take_no_long_stall_of_a_sealed_volume_for_a_reboot) {
 }
 
 TEST_F(three_nodes, count_an_avoided_network_as_a_network) {
-    world_.use(ringd::service_rule::close);
+    world_.use(config::service_rule::close);
     world_.faulty = {{1, 2}, {1, 3}};
     world_.run(1s);
     const unsigned changes = world_.changes();
@@ -275,7 +275,7 @@ TEST_F(three_nodes, count_an_avoided_network_as_a_network) {
 }
 
 TEST_F(three_nodes, tell_nothing_about_a_node_that_dies_during_a_stand_back) {
-    world_.use(ringd::service_rule::close);
+    world_.use(config::service_rule::close);
     cut_node_1();
     world_.run(20s);
     ASSERT_TRUE(world_.choice(1, 3).is_in_effect);
@@ -285,7 +285,7 @@ TEST_F(three_nodes, tell_nothing_about_a_node_that_dies_during_a_stand_back) {
 }
 
 TEST_F(three_nodes, let_no_node_leave_that_a_quorum_needs) {
-    world_.use(ringd::service_rule::close);
+    world_.use(config::service_rule::close);
     world_.votes.needed = 3;
     cut_node_1();
     world_.run(60s);
@@ -293,39 +293,42 @@ TEST_F(three_nodes, let_no_node_leave_that_a_quorum_needs) {
 }
 
 TEST(path_view, has_the_documented_bytes_and_refuses_others) {
-    const ringd::path_view view{
-        true, {{0x0102, true, ringd::ring_offer::no, stand_back::time_limit, 0x81, 12}}, true};
+    const notes::path_view view{
+        true, {{0x0102, true, notes::ring_offer::no, stand_back::time_limit, 0x81, 12}}, true};
     const node_note note = encode(view);
     const std::array<std::uint8_t, 9> expected{'v', '1', 3, 1, 0x02, 0x01, 0x1d, 0x81, 12};
     EXPECT_TRUE(std::ranges::equal(note.bytes(), std::as_bytes(std::span(expected))));
-    EXPECT_EQ(ringd::parse_path_view(note.bytes()), view);
+    EXPECT_EQ(notes::parse_path_view(note.bytes()), view);
     for (std::size_t size = 0; size < expected.size() - 1; ++size) {
-        EXPECT_FALSE(ringd::parse_path_view(note.bytes().first(size))) << size;
+        EXPECT_FALSE(notes::parse_path_view(note.bytes().first(size))) << size;
     }
-    ringd::path_view large;
-    large.entries.resize(ringd::path_view::entries_max);
-    EXPECT_EQ(ringd::parse_path_view(encode(large).bytes()), large);
+    notes::path_view large;
+    large.entries.resize(notes::path_view::entries_max);
+    EXPECT_EQ(notes::parse_path_view(encode(large).bytes()), large);
     large.entries.emplace_back();
     EXPECT_TRUE(encode(large).bytes().empty());
 }
 
 TEST(path_view, ends_with_as_much_of_the_report_as_fits) {
-    using namespace diskhb::rules;
-    const told_witness gateway{{net::ip_family::v4, {10, 0, 0, 254}}, witness_proof::ping, true};
-    const network_view network{
-        {1, 0x0203, true}, net::client_sign::certain, network_state::filtered, 40, {gateway}};
-    ringd::path_view view;
-    view.report = {{network}, network_state::answers};
+    const notes::told_witness gateway{
+        {net::ip_family::v4, {10, 0, 0, 254}}, notes::witness_proof::ping, true};
+    const notes::network_view network{{1, 0x0203, true},
+                                      net::client_sign::certain,
+                                      notes::network_state::filtered,
+                                      40,
+                                      {gateway}};
+    notes::path_view view;
+    view.report = {{network}, notes::network_state::answers};
     const std::array<std::uint8_t, 23> expected{'v', '1', 0, 0,    'n', 5, 1, 0,  0, 1, 0,  0,
                                                 0,   3,   2, 0x32, 40,  1, 6, 10, 0, 0, 254};
-    const node_note note = encode(view);
+    const node_note note = notes::encode(view);
     EXPECT_TRUE(std::ranges::equal(note.bytes(), std::as_bytes(std::span(expected))));
-    EXPECT_EQ(ringd::parse_path_view(note.bytes()), view);
+    EXPECT_EQ(notes::parse_path_view(note.bytes()), view);
     for (std::size_t size = 4; size < expected.size(); ++size) {
-        EXPECT_EQ(ringd::parse_path_view(note.bytes().first(size)), ringd::path_view()) << size;
+        EXPECT_EQ(notes::parse_path_view(note.bytes().first(size)), notes::path_view()) << size;
     }
     view.report->networks.resize(64, network);
-    const auto shortened = ringd::parse_path_view(encode(view).bytes());
+    const auto shortened = notes::parse_path_view(notes::encode(view).bytes());
     view.report->networks.resize(16);
     EXPECT_EQ(shortened, view);
 }

@@ -10,14 +10,14 @@ service_world::service_world(unsigned nodes) : path_world(nodes), count_(nodes) 
         waits_for_all = true;
     }
     for (unsigned id = 1; id <= nodes; ++id) {
-        rules(id).services = ringd::service_rule::stay;
-        ports[id] = ringd::port_state::gateway_answers;
+        rules(id).services = config::service_rule::stay;
+        ports[id] = notes::port_state::gateway_answers;
     }
     run(20s);
 }
 
-void service_world::use_arbiter(ringd::quorum_arbiter arbiter) {
-    votes = {count_ / 2 + 1, arbiter == ringd::quorum_arbiter::none ? 0U : 1U};
+void service_world::use_arbiter(config::quorum_arbiter arbiter) {
+    votes = {count_ / 2 + 1, arbiter == config::quorum_arbiter::none ? 0U : 1U};
     waits_for_all = false;
     for (unsigned id = 1; id <= count_; ++id) {
         rules(id).arbiter = arbiter;
@@ -28,7 +28,7 @@ void service_world::use_arbiter(ringd::quorum_arbiter arbiter) {
     run(1s);
 }
 
-void service_world::pull(unsigned node, ringd::port_state port) {
+void service_world::pull(unsigned node, notes::port_state port) {
     pulled_.insert(node);
     network.set_all_of(node, count_, false);
     ports[node] = port;
@@ -36,7 +36,7 @@ void service_world::pull(unsigned node, ringd::port_state port) {
 
 void service_world::plug(unsigned node) {
     pulled_.erase(node);
-    ports[node] = ringd::port_state::gateway_answers;
+    ports[node] = notes::port_state::gateway_answers;
     for (unsigned other = 1; other <= count_; ++other) {
         if (other != node) {
             network.set(node, other, !pulled_.contains(other));

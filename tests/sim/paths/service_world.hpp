@@ -15,8 +15,8 @@ class service_world : public path_world {
 
     explicit service_world(unsigned nodes);
 
-    void use_arbiter(ringd::quorum_arbiter arbiter);
-    void pull(unsigned node, ringd::port_state port = ringd::port_state::no_carrier);
+    void use_arbiter(config::quorum_arbiter arbiter);
+    void pull(unsigned node, notes::port_state port = notes::port_state::no_carrier);
     void plug(unsigned node);
 
   private:

@@ -11,7 +11,7 @@
 namespace diskhb::replay {
 namespace {
 
-using ringd::step_tape;
+using paths::step_tape;
 
 constexpr int depth_most = 32;
 

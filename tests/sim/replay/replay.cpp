@@ -12,8 +12,6 @@
 namespace diskhb::replay {
 namespace {
 
-using namespace ringd;
-
 template <class Value>
 void assign(const json& from, Value& to);
 
@@ -44,19 +42,19 @@ void assign(const json& from, Value& to) {
         } else {
             to = static_cast<Value>(from.get<std::uint64_t>());
         }
-    } else if constexpr (plain_number<Value>) {
+    } else if constexpr (paths::plain_number<Value>) {
         to = static_cast<Value>(from.get<std::uint64_t>());
-    } else if constexpr (time_span<Value>) {
+    } else if constexpr (paths::time_span<Value>) {
         to = std::chrono::duration_cast<Value>(std::chrono::nanoseconds(from.get<std::int64_t>()));
-    } else if constexpr (optional_value<Value>) {
+    } else if constexpr (paths::optional_value<Value>) {
         if (!from.get_ref<const json::array_t&>().empty()) {
             assign(from.front(), to.emplace());
         }
-    } else if constexpr (value_list<Value>) {
+    } else if constexpr (paths::value_list<Value>) {
         assign_list(from, to);
     } else {
         const auto& members = from.get_ref<const json::object_t&>();
-        for_each_member(to, [&](const char* name, auto& member) {
+        paths::for_each_member(to, [&](const char* name, auto& member) {
             if (const auto found = members.find(name); found != members.end()) {
                 assign(found->second, member);
             }
@@ -117,22 +115,22 @@ void compare_values(const json& saved, const json& today, const std::string& whe
 
 // These take the step, and return the reasons that have changed.
 struct path_player {
-    path_policy policy;
-    reason_watch reasons;
+    paths::path_policy policy;
+    paths::reason_watch reasons;
 
-    std::vector<std::string> play(path_step& step) {
+    std::vector<std::string> play(paths::path_step& step) {
         step.decision = policy.step(step.rules, step.input, step.now);
         return reasons.take(step.rules, step.input, step.decision);
     }
 };
 
 struct relay_player {
-    relay_policy policy;
+    traffic::relay_policy policy;
     std::string told;
 
-    std::vector<std::string> play(relay_step& step) {
-        take_step(policy, step);
-        const std::string text = reason_text(step);
+    std::vector<std::string> play(traffic::relay_step& step) {
+        traffic::take_step(policy, step);
+        const std::string text = traffic::reason_text(step);
         return std::exchange(told, text) == text ? std::vector<std::string>() : std::vector{text};
     }
 };
@@ -144,15 +142,15 @@ double seconds_in(std::chrono::nanoseconds time) {
 template <class Player, class Step>
 replay_result play(decision_file& file) {
     using policy_type = decltype(Player::policy);
-    const json step_layout = json::parse(layout_of<Step>());
+    const json step_layout = json::parse(paths::layout_of<Step>());
     replay_result result{file.title()};
-    compare_layouts(file.state_layout(), json::parse(layout_of<policy_type>()), "state",
+    compare_layouts(file.state_layout(), json::parse(paths::layout_of<policy_type>()), "state",
                     result.notes);
     compare_layouts(file.step_layout(), step_layout, "step", result.notes);
 
     Player player;
     assign(file.state(), player.policy);
-    step_tape renewed(SIZE_MAX, std::chrono::nanoseconds::max());
+    paths::step_tape renewed(SIZE_MAX, std::chrono::nanoseconds::max());
     for (std::optional<std::chrono::nanoseconds> began; file.has_step(); ++result.steps) {
         const json saved = file.take_step();
         Step step;
@@ -165,8 +163,8 @@ replay_result play(decision_file& file) {
         }
         renewed.end_step(step);
 
-        flat_value decided;
-        flatten(step.decision, decided);
+        paths::flat_value decided;
+        paths::flatten(step.decision, decided);
         std::vector<std::string> found;
         compare_values(saved.at("decision"),
                        unflatten(step_layout.at("decision"), decided.numbers()), "decision", found);
@@ -185,11 +183,11 @@ replay_result play(decision_file& file) {
 
 replay_result replay_file(std::string_view bytes) try {
     decision_file file(bytes);
-    if (file.policy_name() == path_step::policy_name) {
-        return play<path_player, path_step>(file);
+    if (file.policy_name() == paths::path_step::policy_name) {
+        return play<path_player, paths::path_step>(file);
     }
-    if (file.policy_name() == relay_step::policy_name) {
-        return play<relay_player, relay_step>(file);
+    if (file.policy_name() == traffic::relay_step::policy_name) {
+        return play<relay_player, traffic::relay_step>(file);
     }
     throw bad_file(
         fmt::format("this release has no policy \"{}\"; build the one that wrote the file",

@@ -14,7 +14,6 @@
 
 namespace diskhb::replay::replay_tests {
 
-using namespace ringd;
 using testing::Contains;
 using testing::ElementsAre;
 using testing::HasSubstr;
@@ -30,19 +29,19 @@ std::string refusal_of(std::string_view bytes) try {
 // With a checksum that fits.
 std::string edited(std::string file, const std::string& from, const std::string& to) {
     file.replace(file.find(from), from.size(), to);
-    return step_tape::framed(file.substr(file.find('\n') + 1));
+    return paths::step_tape::framed(file.substr(file.find('\n') + 1));
 }
 
 // Node 3 of three is recorded.
 class recorded_node : public saving_test {
   protected:
-    void begin(service_rule services) {
+    void begin(config::service_rule services) {
         recorder_.emplace(log(), folder());
         for (unsigned id = 1; id <= 3; ++id) {
             world_.rules(id).services = services;
-            world_.ports[id] = port_state::gateway_answers;
+            world_.ports[id] = notes::port_state::gateway_answers;
         }
-        world_.sense = [this](unsigned id, path_input& input) {
+        world_.sense = [this](unsigned id, paths::path_input& input) {
             input.network.report.emplace();
             if (id == 3) {
                 recorder_->step(policy_, world_.rules(id), input, world_.now());
@@ -60,17 +59,18 @@ class recorded_node : public saving_test {
     }
     void set_cable(bool is_in) {
         world_.network.set_all_of(3, 3, is_in);
-        world_.ports[3] = is_in ? port_state::gateway_answers : port_state::no_carrier;
+        world_.ports[3] =
+            is_in ? notes::port_state::gateway_answers : notes::port_state::no_carrier;
     }
     std::string saved_close() {
-        begin(service_rule::close);
+        begin(config::service_rule::close);
         run(3s);
         set_cable(false);
         run(30s);
         return content_of(files("close").at(0));
     }
     void restart() {
-        path_policy fresh;
+        paths::path_policy fresh;
         fresh.resume(policy_.remembered(), {}, world_.now());
         policy_ = fresh;
         recorder_.emplace(log(), folder());
@@ -78,19 +78,19 @@ class recorded_node : public saving_test {
 
   private:
     paths_sim::path_world world_{3};
-    path_policy policy_;
-    std::optional<path_recorder> recorder_;
+    paths::path_policy policy_;
+    std::optional<paths::path_recorder> recorder_;
 };
 
 TEST_F(recorded_node, writes_nothing_on_a_calm_day) {
-    begin(service_rule::close);
+    begin(config::service_rule::close);
     run(1h);
     EXPECT_FALSE(std::filesystem::exists(folder()));
     EXPECT_THAT(lines_with(""), IsEmpty());
 }
 
 TEST_F(recorded_node, saves_the_minute_before_a_close) {
-    begin(service_rule::close);
+    begin(config::service_rule::close);
     run(10min);
     set_cable(false);
     run(2min);
@@ -108,7 +108,7 @@ TEST_F(recorded_node, saves_the_minute_before_a_close) {
 
 // The second mark lasts twice as long, which only the state at the file's begin tells.
 TEST_F(recorded_node, replays_what_depends_on_earlier_minutes) {
-    begin(service_rule::close);
+    begin(config::service_rule::close);
     run(20s);
     for (const auto sound : {180s, 70s, 0s}) {
         set_cable(false);
@@ -132,7 +132,7 @@ TEST_F(recorded_node, replays_what_depends_on_earlier_minutes) {
 }
 
 TEST_F(recorded_node, logs_each_change_of_a_reason_once) {
-    begin(service_rule::close);
+    begin(config::service_rule::close);
     run(10s);
     log().set_level(spdlog::level::debug);
     run(10min);
@@ -163,17 +163,17 @@ TEST_F(recorded_node, has_a_file_that_is_refused_if_cut_off_or_damaged_anywhere)
 using recorded_relay = saving_test;
 
 TEST_F(recorded_relay, is_saved_when_it_starts) {
-    decision_store store(log(), folder());
-    relay_policy policy;
-    relay_recorder recorder;
+    paths::decision_store store(log(), folder());
+    traffic::relay_policy policy;
+    traffic::relay_recorder recorder;
     const std::string interface = "eth0";
     for (auto now = 0ms; now < 10min; now += 100ms) {
         const bool is_cut = now >= 5min;
         if (now > 5min + 200ms) {
-            recorder.take_offer(2, relay_offer::gateway, now);
+            recorder.take_offer(2, traffic::relay_offer::gateway, now);
         }
-        recorder.step(policy, is_cut ? port_verdict::silent : port_verdict::works, {2, 3}, now,
-                      {1, interface, store, log()});
+        recorder.step(policy, is_cut ? sensor::port_verdict::silent : sensor::port_verdict::works,
+                      {2, 3}, now, {1, interface, store, log()});
     }
     finish(store, 0s);
     ASSERT_THAT(files("relay"), SizeIs(1));
@@ -188,31 +188,32 @@ TEST_F(recorded_relay, is_saved_when_it_starts) {
 // Returns the tape's file after 75 s. In a storm, all entries of all views change in each step.
 std::string file_of_32_nodes(bool is_storm, std::size_t bytes_most) {
     std::minstd_rand random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp)
-    path_rules rules{1, 22s, {{1, 1}}};
-    path_input input{true, true, {17}, {}};
+    config::path_rules rules{1, 22s, {{1, 1}}};
+    paths::path_input input{true, true, {17}, {}};
     for (std::uint32_t id = 2; id <= 32; ++id) {
         rules.votes[id] = 1;
-        input.peers.push_back({.node_id = id, .silent_for = {}, .view = path_view(), .up = 1});
+        input.peers.push_back(
+            {.node_id = id, .silent_for = {}, .view = notes::path_view(), .up = 1});
         for (std::uint32_t other = 1; other < 32; ++other) {
             input.peers.back().view->entries.push_back({other < id ? other : other + 1, true});
         }
     }
-    path_policy policy;
-    step_tape tape(bytes_most);
+    paths::path_policy policy;
+    paths::step_tape tape(bytes_most);
     for (std::chrono::nanoseconds now = 0s; now < 75s; now += 100ms) {
-        for (peer_sight& peer : input.peers) {
+        for (paths::peer_sight& peer : input.peers) {
             peer.silent_for = std::chrono::nanoseconds(random() % 100'000'000);
-            for (path_entry& entry : peer.view->entries) {
+            for (notes::path_entry& entry : peer.view->entries) {
                 if (is_storm) {
                     entry.loss_percent = static_cast<std::uint8_t>(random());
-                    entry.faulty = static_cast<link_set>(random());
+                    entry.faulty = static_cast<notes::link_set>(random());
                 }
             }
         }
         tape.begin_step(policy, now);
         tape.end_step(rules, input, now, policy.step(rules, input, now));
     }
-    return tape.file<path_policy, path_step>("32 nodes");
+    return tape.file<paths::path_policy, paths::path_step>("32 nodes");
 }
 
 std::chrono::nanoseconds length_of(std::string_view bytes) {
@@ -222,10 +223,10 @@ std::chrono::nanoseconds length_of(std::string_view bytes) {
 }
 
 TEST(tape_of_32_nodes, keeps_a_minute_even_in_a_storm) {
-    const std::string calm = file_of_32_nodes(false, path_recorder::bytes_most);
+    const std::string calm = file_of_32_nodes(false, paths::path_recorder::bytes_most);
     EXPECT_LT(calm.size(), 400U << 10);
     EXPECT_GE(length_of(calm), 60s);
-    EXPECT_GE(length_of(file_of_32_nodes(true, path_recorder::bytes_most)), 60s);
+    EXPECT_GE(length_of(file_of_32_nodes(true, paths::path_recorder::bytes_most)), 60s);
 }
 
 TEST(tape_of_32_nodes, drops_its_oldest_steps_rather_than_grow) {

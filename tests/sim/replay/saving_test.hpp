@@ -45,7 +45,7 @@ class saving_test : public testing::Test {
         return found;
     }
     // Also gives the next file another millisecond for its name.
-    static void finish(ringd::decision_store& store, std::chrono::nanoseconds now) {
+    static void finish(paths::decision_store& store, std::chrono::nanoseconds now) {
         for (int round = 0; round < 20000 && !store.is_idle(); ++round) {
             std::this_thread::sleep_for(1ms);
             store.step(now);

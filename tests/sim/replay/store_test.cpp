@@ -10,8 +10,8 @@
 
 namespace diskhb::replay::store_tests {
 
-using ringd::decision_kind;
-using ringd::decision_store;
+using paths::decision_kind;
+using paths::decision_store;
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;

@@ -114,7 +114,7 @@ void simulated_daemon::step() {
 
 void simulated_daemon::step_paths() {
     paths_.look(corosync_, around_.services.is_online(node_), now());
-    ringd::path_reading reading{.findings = {}, .own = *seen_.own, .own_age = tick};
+    paths::path_reading reading{.findings = {}, .own = *seen_.own, .own_age = tick};
     probes_.begin_round(
         {[this](const ringd::peer_path& path) { return paths_.is_down_for_knet(path); },
          [](const ringd::peer_path&) { return datagram_bytes; }, [this] { return now(); },
@@ -125,10 +125,10 @@ void simulated_daemon::step_paths() {
     review_flows(reading.findings);
     reading.has_tap = true;
     reading.has_uncarried_subnet = has_uncarried_subnet_;
-    seen_.peers = std::make_shared<const ringd::peer_states>(paths_.decide(
+    seen_.peers = std::make_shared<const sensor::peer_states>(paths_.decide(
         std::move(reading),
-        [](ringd::path_policy& policy, const auto& rules, const auto& input, clock_time when)
-            -> const ringd::path_decision& { return policy.step(rules, input, when); }));
+        [](paths::path_policy& policy, const auto& rules, const auto& input, clock_time when)
+            -> const paths::path_decision& { return policy.step(rules, input, when); }));
 
     closed_ = unlinked_ = shut_ = tokenless_ = 0;
     for (const auto& [node_id, choice] : outcome().decision.peers) {
@@ -144,7 +144,7 @@ void simulated_daemon::step_paths() {
     carried_for_ = is_carrying ? carried_for_ + tick : 0ms;
     at_.record.has_carried |= carried_for_ >= proof_held;
     if (node_ == 0 && at_.now == -tick) {
-        for (const auto& row : ringd::forecast_of(paths_.config().rules, outcome(), *seen_.own,
+        for (const auto& row : paths::forecast_of(paths_.config().rules, outcome(), *seen_.own,
                                                   config_.peers.relays)) {
             at_.record.forecast[row.fault] = {row.moves_nothing, row.reason};
         }
@@ -185,9 +185,9 @@ void simulated_daemon::ask_corosync() {
 }
 
 // The other node reads its socket only in its step, and so makes no use of it before.
-ringd::probe_rounds::dispatch simulated_daemon::send_probe(const ringd::peer_path& path,
-                                                           const ringd::probe_datagram& datagram) {
-    using enum ringd::probe_rounds::dispatch;
+sensor::probe_rounds::dispatch simulated_daemon::send_probe(
+    const ringd::peer_path& path, const sensor::probe_datagram& datagram) {
+    using enum sensor::probe_rounds::dispatch;
     const auto [network, to] = address_plan::place_of(path.address);
     const ringd::peer_probe& probe = datagram.probe;
     const auto serial = static_cast<unsigned>(probe.token % 2 * 2 + (probe.is_reply ? 1 : 0));
@@ -199,9 +199,9 @@ ringd::probe_rounds::dispatch simulated_daemon::send_probe(const ringd::peer_pat
     return around_.wires.has_address(node_, network) ? sent : unroutable;
 }
 
-void simulated_daemon::review_flows(ringd::network_findings& findings) {
+void simulated_daemon::review_flows(sensor::network_findings& findings) {
     for (auto& [address, found] : findings) {
-        if (!ringd::flow_review::is_tapped(paths_.config(), found.path)) {
+        if (!paths::flow_review::is_tapped(paths_.config(), found.path)) {
             continue;
         }
         const std::uint32_t node_id = found.path.node_id;
@@ -211,11 +211,11 @@ void simulated_daemon::review_flows(ringd::network_findings& findings) {
             flow = std::make_unique<tapped_flow>();
         }
         flow->sent.step(now());
-        const auto terms =
-            flow->review.step(paths_.config().links.at(link),
-                              {flow->sent.take_tally(), has(links_up(corosync_, node_id), link),
-                               true, paths_.copy_ring_to(node_id).has_value()},
-                              found);
+        const auto terms = flow->review.step(
+            paths_.config().links.at(link),
+            {flow->sent.take_tally(), has(paths::links_up(corosync_, node_id), link), true,
+             paths_.copy_ring_to(node_id).has_value()},
+            found);
         flow->sent.set_wait(terms.wait);
         flow->may_copy = terms.may_copy;
         flow->copy_until = paths_.copies_until(node_id, findings);
@@ -234,13 +234,13 @@ bool simulated_daemon::send_by_network(unsigned to, unsigned link, bool is_data,
     if (flow == nullptr) {
         return arrives;
     }
-    const ringd::packet_mark mark = ++marks_;
+    const notes::packet_mark mark = ++marks_;
     flow->sent.take({now(), 0, mark, token_bytes, is_data});
     const simulated_daemon* const other = running(to);
     if (arrives && other != nullptr && other->flows_[node_][link]) {
-        ringd::receipt_book& book = other->flows_[node_][link]->received;
+        notes::receipt_book& book = other->flows_[node_][link]->received;
         book.add(mark);
-        const auto receipt = ringd::parse_receipt(book.write());
+        const auto receipt = notes::parse_receipt(book.write());
         if (receipt && around_.wires.passes(to, node_, at_.the.links[link], packet::probe, mark)) {
             flow->sent.take(*receipt, now() + receipt_time);
         }
@@ -261,7 +261,7 @@ bool simulated_daemon::send_by_network(unsigned to, unsigned link, bool is_data,
 }
 
 void simulated_daemon::tell_reasons() {
-    const ringd::path_outcome& found = outcome();
+    const paths::path_outcome& found = outcome();
     const auto tell = [&](const std::string& subject, std::string text) {
         if (std::exchange(told_[subject], text) != text && at_.now >= 0s) {
             at_.tell("n{} {}: {}", node_ + 1, subject, text);
@@ -270,7 +270,7 @@ void simulated_daemon::tell_reasons() {
     for (const auto& [node_id, choice] : found.decision.peers) {
         constexpr std::array gates{"open", "arriving", "suspended", "closed"};
         std::string text = gates.at(static_cast<std::size_t>(choice.gate));
-        if (choice.gate == rules::ring_gate::open && choice.stands_back != ringd::stand_back::no) {
+        if (choice.gate == notes::ring_gate::open && choice.stands_back != notes::stand_back::no) {
             text = fmt::format("stands back, {}", name_of(choice.stands_back));
         }
         tell(fmt::format("ring to n{}", node_id), text + (choice.muted != 0 ? ", muted" : ""));
@@ -282,7 +282,7 @@ void simulated_daemon::tell_reasons() {
              neighbour == 0 ? "off"
                             : fmt::format("by n{}, {}", neighbour,
                                           std::ranges::any_of(found.input.network.contacts,
-                                                              &rules::network_contact::is_relayed)
+                                                              &sensor::network_contact::is_relayed)
                                               ? "proven"
                                               : "not proven"));
     }
@@ -319,20 +319,20 @@ void simulated_daemon::broadcast(unsigned network, std::uint32_t call_sign) {
             around_.wires.passes(node_, to, network, packet::frame)) {
             (to > node_ ? other->next_frames_ : other->reading_.answers)
                 .push_back(
-                    {ringd::question_kind::frame, kernel_.interface_of(network), {}, call_sign});
+                    {sensor::question_kind::frame, kernel_.interface_of(network), {}, call_sign});
         }
     }
 }
 
-void simulated_daemon::ask(const ringd::outgoing_question& one) {
-    using enum ringd::question_kind;
+void simulated_daemon::ask(const sensor::outgoing_question& one) {
+    using enum sensor::question_kind;
     const unsigned network = plan_.network_at(one.interface_index);
     if (one.kind == frame) {
         return broadcast(network, one.token);
     }
     const unsigned whom = address_plan::place_of(one.address).who;
-    const ringd::answer reply{one.kind, one.interface_index, one.address, one.token,
-                              plan_.shown_mac_of(whom, network)};
+    const sensor::answer reply{one.kind, one.interface_index, one.address, one.token,
+                               plan_.shown_mac_of(whom, network)};
     if (one.kind == relayed_ping) {
         if (one.sender && around_.others.answers_relayed(node_, whom, *one.sender, true)) {
             reading_.relayed_answers.push_back(reply);

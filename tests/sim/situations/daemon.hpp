@@ -29,7 +29,7 @@ struct daemon_surroundings {
 
 // What diskhbd keeps in /run.
 struct daemon_files {
-    daemon::network_record network{};
+    diskhb::host::network_record network{};
     std::string subnets{};
 };
 
@@ -45,7 +45,7 @@ class simulated_daemon {
     void step();
 
     bool has_volume() const;
-    const ringd::path_outcome& outcome() const { return paths_.outcome(); }
+    const paths::path_outcome& outcome() const { return paths_.outcome(); }
 
     // A packet of knet that this node sends. Both return whether it arrives, on whichever way.
     bool send_by_ring(unsigned to, bool is_data);
@@ -68,17 +68,17 @@ class simulated_daemon {
         node_set hears = 0;
     };
     struct tapped_flow {
-        ringd::copy_policy sent;
-        ringd::receipt_book received{0};
-        ringd::flow_review review;
+        paths::copy_policy sent;
+        notes::receipt_book received{0};
+        paths::flow_review review;
         bool may_copy = false;
         std::chrono::nanoseconds copy_until{0};
     };
     struct lent_port {
         int index = 0;
-        ringd::port_surroundings around;
-        ringd::speech_budget budget;
-        ringd::address_claims claims{around, budget};
+        traffic::port_surroundings around;
+        traffic::speech_budget budget;
+        traffic::address_claims claims{around, budget};
     };
     struct relayed_way {
         std::uint32_t neighbour = 0;
@@ -93,23 +93,23 @@ class simulated_daemon {
 
     void step_paths();
     void ask_corosync();
-    ringd::probe_rounds::dispatch send_probe(const ringd::peer_path& path,
-                                             const ringd::probe_datagram& datagram);
-    void review_flows(ringd::network_findings& findings);
+    sensor::probe_rounds::dispatch send_probe(const ringd::peer_path& path,
+                                              const sensor::probe_datagram& datagram);
+    void review_flows(sensor::network_findings& findings);
     void tell_reasons();
 
     void step_sensor();
     void broadcast(unsigned network, std::uint32_t call_sign);
-    void ask(const ringd::outgoing_question& one);
+    void ask(const sensor::outgoing_question& one);
 
     void step_peers();
     void send_ring_probe(unsigned to, const ringd::peer_probe& probe);
-    void survey(const ringd::subnet_actions& todo);
+    void survey(const traffic::subnet_actions& todo);
 
     void step_relay();
-    void act(const ringd::relay_broker::port_actions& todo);
-    void take_message(unsigned from, const ringd::relay_message& message);
-    lent_port* lend(const ringd::network_facts& port);
+    void act(const traffic::relay_broker::port_actions& todo);
+    void take_message(unsigned from, const traffic::relay_message& message);
+    lent_port* lend(const sensor::network_facts& port);
     void speak(unsigned network, lent_port& port);
 
     const daemon_surroundings& around_;
@@ -124,32 +124,32 @@ class simulated_daemon {
 
     table_block block_;
     by_node<time> heard_at_{};
-    std::vector<ringd::ring_reading> rings_;
+    std::vector<paths::ring_reading> rings_;
 
     ringd::link_monitor::answer corosync_;
-    ringd::probe_rounds probes_;
+    sensor::probe_rounds probes_;
     by_node<std::array<std::unique_ptr<tapped_flow>, knet::links_most>> flows_{};
-    ringd::packet_mark marks_ = 0;
-    ringd::path_core paths_{rings_};
+    notes::packet_mark marks_ = 0;
+    paths::path_core paths_{rings_};
     node_set closed_ = 0;    // to Corosync's messages
     node_set unlinked_ = 0;  // to knet's pings
     time carried_for_{0};
     node_set shut_ = 0;  // to all but the relay's proof
     by_node<unsigned> muted_{};
     node_set tokenless_ = 0;
-    ringd::reason_watch reasons_;
+    paths::reason_watch reasons_;
     std::map<std::string, std::string> told_;  // by subject
 
-    ringd::sensor_core sensor_;
-    ringd::host_reading reading_;
-    std::vector<ringd::answer> next_frames_;
-    ringd::snapshot seen_;
+    sensor::sensor_core sensor_;
+    sensor::host_reading reading_;
+    std::vector<sensor::answer> next_frames_;
+    sensor::snapshot seen_;
 
-    ringd::peer_carrier peers_;
-    ringd::carrier_input peer_input_;
+    traffic::peer_carrier peers_;
+    traffic::carrier_input peer_input_;
     bool has_uncarried_subnet_ = false;
 
-    ringd::relay_broker relay_{config_};
+    traffic::relay_broker relay_{config_};
     std::map<unsigned, lent_port> lent_;  // by network
     std::array<relayed_way, networks_most> ways_{};
 };

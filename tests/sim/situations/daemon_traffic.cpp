@@ -47,14 +47,14 @@ void simulated_daemon::send_ring_probe(unsigned to, const ringd::peer_probe& pro
 }
 
 // No host of a situation has storage on a subnet, a tunnel, or a filter that the survey would find.
-void simulated_daemon::survey(const ringd::subnet_actions& todo) {
-    ringd::subnet_input& found = peer_input_.subnets = {};
+void simulated_daemon::survey(const traffic::subnet_actions& todo) {
+    traffic::subnet_input& found = peer_input_.subnets = {};
     if (todo.survey_scope) {
         found.scope.emplace();
     }
     if (todo.survey_filters) {
         auto& verdicts = found.filters.emplace();
-        for (const ringd::surveyed_path& each : *todo.survey_filters) {
+        for (const traffic::surveyed_path& each : *todo.survey_filters) {
             verdicts[each.path.address] = {};
         }
     }
@@ -78,7 +78,7 @@ void simulated_daemon::survey(const ringd::subnet_actions& todo) {
 void simulated_daemon::step_relay() {
     std::set<std::string> names;
     for (const auto& [network, port] : lent_) {
-        if (const ringd::network_facts* const found = seen_.network(port.index)) {
+        if (const sensor::network_facts* const found = seen_.network(port.index)) {
             names.insert(found->link.name);
         }
     }
@@ -88,7 +88,7 @@ void simulated_daemon::step_relay() {
     }
     for (auto each = lent_.begin(); each != lent_.end();) {
         auto& [network, port] = *each;
-        const ringd::network_facts* const found = seen_.network(port.index);
+        const sensor::network_facts* const found = seen_.network(port.index);
         if (found == nullptr || !relay_.covered().contains(found->link.name) ||
             port.claims.is_idle()) {
             each = lent_.erase(each);
@@ -101,13 +101,14 @@ void simulated_daemon::step_relay() {
     sensor_.take_relayed(relay_.relayed());
 }
 
-void simulated_daemon::act(const ringd::relay_broker::port_actions& todo) {
-    const ringd::network_facts& port = *todo.port;
+void simulated_daemon::act(const traffic::relay_broker::port_actions& todo) {
+    const sensor::network_facts& port = *todo.port;
     if (todo.way) {
-        ways_.at(plan_.network_at(port.link.index)) = {*todo.way, at_.now + ringd::relay_lifetime};
+        ways_.at(plan_.network_at(port.link.index)) = {*todo.way,
+                                                       at_.now + traffic::relay_lifetime};
     }
     if (lent_port* const speaker = todo.announces ? lend(port) : nullptr) {
-        speaker->claims.announce_own(ringd::addresses_to_relay(port), now());
+        speaker->claims.announce_own(traffic::addresses_to_relay(port), now());
     }
     for (const auto& [node_id, request] : todo.requests) {
         if (simulated_daemon* const other = over_volume(node_id - 1)) {
@@ -116,13 +117,13 @@ void simulated_daemon::act(const ringd::relay_broker::port_actions& todo) {
     }
 }
 
-void simulated_daemon::take_message(unsigned from, const ringd::relay_message& message) {
+void simulated_daemon::take_message(unsigned from, const traffic::relay_message& message) {
     const auto& partners = outcome().partners;
-    const ringd::network_facts* const port = relay_.admit(from + 1, message, partners);
+    const sensor::network_facts* const port = relay_.admit(from + 1, message, partners);
     if (port == nullptr) {
         return;
     }
-    if (message.kind == ringd::relay_kind::offer) {
+    if (message.kind == traffic::relay_kind::offer) {
         if (const auto todo = relay_.take_offer(from + 1, *port, message, partners, now())) {
             act(*todo);
             sensor_.take_relayed(relay_.relayed());
@@ -134,7 +135,7 @@ void simulated_daemon::take_message(unsigned from, const ringd::relay_message& m
     }
 }
 
-simulated_daemon::lent_port* simulated_daemon::lend(const ringd::network_facts& port) {
+simulated_daemon::lent_port* simulated_daemon::lend(const sensor::network_facts& port) {
     if (!port.link.mac || !seen_.own->tables) {
         return nullptr;
     }
@@ -165,7 +166,7 @@ std::optional<outsiders::onward> simulated_daemon::passes_on(const net::ip_addre
     if (port == lent_.end()) {
         return std::nullopt;
     }
-    ringd::address_claims& claims = port->second.claims;
+    traffic::address_claims& claims = port->second.claims;
     const auto [node_id, stray_to] = claims.way_to(address, plan_.mac_of(router, network), now());
     if (stray_to) {
         return outsiders::onward{address_plan::owner_of(*stray_to)};

@@ -19,7 +19,7 @@
 #include "plugin/diskhbd/control_protocol.hpp"
 #include "plugin/paths/episode/episode_service.hpp"
 
-namespace diskhb::ringd::control_protocol_tests {
+namespace diskhb::daemon::control_protocol_tests {
 namespace {
 
 using nlohmann::json;
@@ -53,15 +53,15 @@ TEST(control_request, of_any_other_kind_is_invalid_with_a_reason) {
 }
 
 TEST(control_reply, of_a_status_names_rings_peers_and_every_counter) {
-    daemon_config config;
+    ringd::daemon_config config;
     config.cluster_name = "tide";
     config.node_id = 1;
-    ring_config ring;
+    ringd::ring_config ring;
     ring.interface = "dhb0";
     ring.volume = "/dev/\xff";
     ring.address = *net::parse_ip_address("10.9.1.1");
     ring.peers = {{2, "n2", *net::parse_ip_address("10.9.1.2")}};
-    ring_snapshot snapshot;
+    ringd::ring_snapshot snapshot;
     snapshot.config = &ring;
     snapshot.engine.state = ring_state::running;
     snapshot.engine.incarnation = 0xfedcba9876543210;
@@ -72,7 +72,8 @@ TEST(control_reply, of_a_status_names_rings_peers_and_every_counter) {
     nodes.is_current = false;
     nodes.added = {3};
     nodes.text = "node 3 was added";
-    const auto text = status_reply(config, nodes, {snapshot}, {}, {}, std::chrono::seconds(5));
+    const auto text =
+        ringd::status_reply(config, nodes, {snapshot}, {}, {}, std::chrono::seconds(5));
     EXPECT_EQ(text.find('\n'), std::string::npos);
     const auto value = json::parse(text);
     EXPECT_TRUE(value["ok"].get<bool>());
@@ -88,18 +89,19 @@ TEST(control_reply, of_a_status_names_rings_peers_and_every_counter) {
     EXPECT_TRUE(first["peers"][0]["heard_ago_ms"].is_null());
     EXPECT_EQ(first["counters"].size(), counter_count);
     EXPECT_EQ(first["counters"]["lost_lapped"], 7);
-    EXPECT_EQ(first["packets"].size(), tunnel_counter_count);
+    EXPECT_EQ(first["packets"].size(), ringd::tunnel_counter_count);
 }
 
 TEST(control_reply, of_a_ping_carries_the_exit_code_of_its_failure) {
     const auto code = [](errc error) {
-        return json::parse(ping_error_reply(error, 2, std::chrono::milliseconds(10)))["exit_code"]
+        return json::parse(
+                   ringd::ping_error_reply(error, 2, std::chrono::milliseconds(10)))["exit_code"]
             .get<int>();
     };
     EXPECT_EQ(code(errc::timed_out), exit_failed);
     EXPECT_EQ(code(errc::no_such_node), exit_usage);
     EXPECT_EQ(code(errc::not_joined), exit_volume);
-    EXPECT_EQ(json::parse(ping_reply(std::chrono::microseconds(250)))["rtt_us"], 250.0);
+    EXPECT_EQ(json::parse(ringd::ping_reply(std::chrono::microseconds(250)))["rtt_us"], 250.0);
 }
 
 // A server with its own thread and folder; it replies with the request in brackets.
@@ -115,7 +117,7 @@ class control_server_test : public testing::Test {
         (void)!system(("rm -rf " + folder_).c_str());
     }
     void start() {
-        server_ = std::make_unique<daemon::control_server>(
+        server_ = std::make_unique<control_server>(
             loop_, "diskhbd", path_, [](const std::string& line, const auto& answer) {
                 std::thread([line, answer] { answer("[" + line + "]"); }).detach();
             });
@@ -158,7 +160,7 @@ class control_server_test : public testing::Test {
     std::string folder_;
     std::string path_;
     boost::asio::io_context loop_;
-    std::unique_ptr<daemon::control_server> server_;
+    std::unique_ptr<control_server> server_;
     std::thread thread_;
 };
 
@@ -174,8 +176,8 @@ TEST_F(control_server_test, answers_several_lines_of_one_connection_in_order) {
 }
 
 TEST_F(control_server_test, lets_a_bounded_number_of_clients_wait_for_episodes) {
-    episode_service episodes(loop_);
-    server_ = std::make_unique<daemon::control_server>(
+    paths::episode_service episodes(loop_);
+    server_ = std::make_unique<control_server>(
         loop_, "diskhbd", path_, [&](const std::string& line, const auto& answer) {
             episodes.answer(control::parse_request(line).after, answer);
         });
@@ -193,17 +195,18 @@ TEST_F(control_server_test, lets_a_bounded_number_of_clients_wait_for_episodes) 
         generation(), generation(), generation();
         return client;
     };
-    for (std::size_t count = 0; count < 2 * daemon::control_server::connections_max; ++count) {
+    for (std::size_t count = 0; count < 2 * control_server::connections_max; ++count) {
         close(add_waiter());
     }
-    std::vector<int> waiters(episode_service::waiters_most);
+    std::vector<int> waiters(paths::episode_service::waiters_most);
     std::ranges::generate(waiters, add_waiter);
     shutdown(waiters.front(), SHUT_WR);
     say(asker, wait);
     EXPECT_THAT(hear(asker), HasSubstr("16 clients wait for episodes already"));
 
-    const sighting seen{{.kind = episode_kind::links_down, .since = read_clocks().steady}};
-    episodes.step({&seen, 1}, read_clocks());
+    const paths::sighting seen{
+        {.kind = control::episode_kind::links_down, .since = paths::read_clocks().steady}};
+    episodes.step({&seen, 1}, paths::read_clocks());
     for (const int client : waiters) {
         EXPECT_THAT(hear(client), HasSubstr("links_down"));
         close(client);
@@ -215,7 +218,7 @@ TEST_F(control_server_test, lets_a_bounded_number_of_clients_wait_for_episodes) 
 TEST_F(control_server_test, closes_a_connection_whose_line_never_ends) {
     start();
     const int client = connect_client();
-    say(client, std::string(daemon::request_bytes_max + 1, 'x'));
+    say(client, std::string(request_bytes_max + 1, 'x'));
     EXPECT_THAT(hear(client), HasSubstr("at most 4096 bytes"));
     EXPECT_EQ(hear(client), "");
     close(client);
@@ -224,7 +227,7 @@ TEST_F(control_server_test, closes_a_connection_whose_line_never_ends) {
 TEST_F(control_server_test, closes_the_longest_idle_connection_beyond_its_limit) {
     start();
     std::vector<int> clients;
-    for (std::size_t index = 0; index < daemon::control_server::connections_max; ++index) {
+    for (std::size_t index = 0; index < control_server::connections_max; ++index) {
         clients.push_back(connect_client());
         say(clients.back(), "x\n");
         EXPECT_EQ(hear(clients.back()), "[x]");
@@ -255,8 +258,7 @@ TEST_F(control_server_test, replaces_a_dead_socket_but_not_a_live_one) {
     start();
     boost::asio::io_context other;
     try {
-        const daemon::control_server second(other, "diskhbd", path_,
-                                            [](const auto&, const auto&) {});
+        const control_server second(other, "diskhbd", path_, [](const auto&, const auto&) {});
         FAIL();
     } catch (const setup_error& error) {
         EXPECT_EQ(error.exit_code(), exit_in_use);
@@ -269,8 +271,7 @@ TEST_F(control_server_test, replaces_a_dead_socket_but_not_a_live_one) {
     std::strncpy(name.sun_path, path_.c_str(), sizeof name.sun_path - 1);
     ASSERT_EQ(bind(dead, reinterpret_cast<sockaddr*>(&name), sizeof name), 0);
     close(dead);
-    EXPECT_NO_THROW(
-        daemon::control_server(other, "diskhbd", path_, [](const auto&, const auto&) {}));
+    EXPECT_NO_THROW(control_server(other, "diskhbd", path_, [](const auto&, const auto&) {}));
 }
 
 TEST_F(control_server_test, does_not_remove_a_file_that_is_not_a_socket) {
@@ -281,4 +282,4 @@ TEST_F(control_server_test, does_not_remove_a_file_that_is_not_a_socket) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd::control_protocol_tests
+}  // namespace diskhb::daemon::control_protocol_tests

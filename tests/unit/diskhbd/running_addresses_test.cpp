@@ -6,7 +6,7 @@
 
 #include "plugin/diskhbd/node_list.hpp"
 
-namespace diskhb::ringd::running_addresses_tests {
+namespace diskhb::diskhbd::running_addresses_tests {
 namespace {
 
 constexpr const char* conf =
@@ -15,7 +15,7 @@ constexpr const char* conf =
     "node {\nname: n2\nnodeid: 2\nring0_addr: n2\nring1_addr: 10.9.1.2\n}\n}\n";
 
 // The name service gives nN the address 192.0.2.N.
-daemon_config config_with(const address_book& book) {
+ringd::daemon_config config_with(const address_book& book) {
     const daemon::host_questions host{
         [](const std::string& path) { return corosync::parse_corosync_conf(conf, path); },
         [] {
@@ -24,8 +24,8 @@ daemon_config config_with(const address_book& book) {
         [](const std::string& text, net::ip_preference) {
             return net::parse_ip_address(text[0] == 'n' ? "192.0.2." + text.substr(1) : text);
         }};
-    return parse_config("[[ring]]\nlink = 1\nvolume = '/dev/x'\npeers = true\n", "d.toml",
-                        with_addresses(host, book));
+    return ringd::parse_config("[[ring]]\nlink = 1\nvolume = '/dev/x'\npeers = true\n", "d.toml",
+                               with_addresses(host, book));
 }
 
 address_book book_of(const std::string& own, const std::string& other) {
@@ -60,7 +60,7 @@ TEST(running_addresses, overrule_the_name_service_and_replace_the_former_ones) {
                                      {"192.0.2.2", "192.0.2.1"}}) {
         const auto book = book_of(own, other);
         EXPECT_FALSE(uses(former, book)) << own << other;
-        const auto change = take_nodes(former, config_with(book));
+        const auto change = ringd::take_nodes(former, config_with(book));
         EXPECT_EQ(change.needs_restart, "");
         EXPECT_TRUE(uses(change.config, book));
         ASSERT_EQ(change.config.peers.paths.size(), 1U);
@@ -70,4 +70,4 @@ TEST(running_addresses, overrule_the_name_service_and_replace_the_former_ones) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd::running_addresses_tests
+}  // namespace diskhb::diskhbd::running_addresses_tests

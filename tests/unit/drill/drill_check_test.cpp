@@ -17,7 +17,7 @@ using testing::HasSubstr;
 using severity = finding::severity;
 
 static_assert(2 * drill_spacing >=
-              ringd::flow_judge::window * ringd::network_judge::probe_interval);
+              sensor::flow_judge::window * sensor::network_judge::probe_interval);
 
 TEST(wait_before_cut, keeps_a_drill_from_looking_like_flapping) {
     control::ring_daemon_status status;

@@ -49,7 +49,7 @@ std::vector<group_message> one_of_each() {
             some_report(),
             drill_passed{5},
             drill_tcp_report{5, {{2, "192.0.2.2", true, false, 1400}}},
-            dlm_view{{dlm_protocol::sctp, dlm_protocol::tcp}}};
+            dlm_view{{control::dlm_protocol::sctp, control::dlm_protocol::tcp}}};
 }
 
 TEST(group_message, survives_a_round_trip) {

@@ -5,7 +5,7 @@
 
 #include "plugin/firewall/detour_table.hpp"
 
-namespace diskhb::ringd::wish_tests {
+namespace diskhb::firewall::wish_tests {
 namespace {
 
 using action = net::routing_rule::action;
@@ -104,4 +104,4 @@ TEST(detour_table, is_not_given_to_nft_with_a_name_that_it_would_misread) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd::wish_tests
+}  // namespace diskhb::firewall::wish_tests

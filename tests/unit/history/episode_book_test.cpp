@@ -8,7 +8,7 @@
 #include "plugin/status/group/record_exchange.hpp"
 #include "plugin/status/watch/action_event.hpp"
 
-namespace diskhb::watch::episode_book_tests {
+namespace diskhb::history::episode_book_tests {
 namespace {
 
 using control::episode;
@@ -46,8 +46,9 @@ std::vector<std::string> ids_of(const std::vector<episode>& all) {
 std::vector<std::string> events(episode_book& book, std::int64_t now) {
     std::vector<std::string> texts;
     for (const auto& news : book.take_news(now)) {
-        const auto event = event_of(news, {{1, "n1"}});
-        texts.push_back(name_of(event.kind) + (event.result.empty() ? "" : " " + event.result));
+        const auto event = status::event_of(news, {{1, "n1"}});
+        texts.push_back(watch::name_of(event.kind) +
+                        (event.result.empty() ? "" : " " + event.result));
     }
     return texts;
 }
@@ -201,21 +202,21 @@ TEST(record_collector, fetches_long_records_with_one_page_under_way) {
     const control::node_record record{
         0, noon, episodes_in({999 * day}, book.episodes(), noon), {"full"}};
     const std::vector<corosync::group_member> members{{2, 20}, {3, 30}};
-    const auto first = cli::first_record_request(7, {999 * day});
-    cli::record_collector collector(first);
-    collector.take({4, 40}, cli::page_of(record, cli::first_record_request(8, {})), {});
+    const auto first = status::first_record_request(7, {999 * day});
+    status::record_collector collector(first);
+    collector.take({4, 40}, status::page_of(record, status::first_record_request(8, {})), {});
     for (const auto& member : members) {
-        collector.take(member, cli::page_of(record, first), {});
+        collector.take(member, status::page_of(record, first), {});
     }
     EXPECT_THAT(collector.records({}).at(0).problems,
                 ElementsAre("full", testing::HasSubstr("--since")));
     while (const auto request = collector.next_request(members)) {
         EXPECT_FALSE(collector.next_request(members));
-        const auto page = cli::page_of(record, *request);
-        EXPECT_LT(drill::encode(page).size(), cli::record_page_bytes + 1000);
+        const auto page = status::page_of(record, *request);
+        EXPECT_LT(drill::encode(page).size(), status::record_page_bytes + 1000);
         collector.take({request->node_id, request->node_id * 10}, page, {});
     }
-    const auto found = collector.records(steady_time(std::chrono::seconds(2)));
+    const auto found = collector.records(watch::steady_time(std::chrono::seconds(2)));
     ASSERT_EQ(found.size(), 2U);
     EXPECT_EQ(found[1].node, 3U);
     EXPECT_EQ(found[1].now_ms, noon + 2000);
@@ -224,15 +225,15 @@ TEST(record_collector, fetches_long_records_with_one_page_under_way) {
 }
 
 TEST(read_node_record, bounds_what_comes_from_outside) {
-    const auto record = cli::read_node_record(control::json::parse(R"({"problems": ["\u001b[2J"],
+    const auto record = status::read_node_record(control::json::parse(R"({"problems": ["\u001b[2J"],
         "episodes": [{"id": "a", "kind": "of_tomorrow", "detail": "\n", "times": 0,
                       "began_ms": -5, "ended_ms": 9223372036854775807}, {}, 7]})"));
     ASSERT_TRUE(record);
     const episode expected{.id = "a", .detail = "?", .ended_ms = sound_time(INT64_MAX)};
     EXPECT_THAT(record.value_or(control::node_record()).episodes, ElementsAre(expected));
     EXPECT_THAT(record.value_or(control::node_record()).problems, ElementsAre("?[2J"));
-    EXPECT_FALSE(cli::read_node_record({{"ok", false}}));
+    EXPECT_FALSE(status::read_node_record({{"ok", false}}));
 }
 
 }  // namespace
-}  // namespace diskhb::watch::episode_book_tests
+}  // namespace diskhb::history::episode_book_tests

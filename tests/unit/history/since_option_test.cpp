@@ -5,7 +5,7 @@
 
 #include "diskhb/error.hpp"
 
-namespace diskhb::cli::since_option_tests {
+namespace diskhb::status::since_option_tests {
 namespace {
 
 constexpr std::time_t now = 1'772'366'400;  // 2026-03-01 12:00 UTC
@@ -40,4 +40,4 @@ TEST(parse_since, refuses_all_else) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli::since_option_tests
+}  // namespace diskhb::status::since_option_tests

@@ -10,7 +10,7 @@
 #include "base/clock.hpp"
 #include "base/content_of.hpp"
 
-namespace diskhb::daemon::network_record_tests {
+namespace diskhb::host::network_record_tests {
 namespace {
 
 // The daemon of an upgrade reads what the one before it has left.
@@ -46,4 +46,4 @@ TEST_F(network_record_test, keeps_the_places_of_the_words) {
 }
 
 }  // namespace
-}  // namespace diskhb::daemon::network_record_tests
+}  // namespace diskhb::host::network_record_tests

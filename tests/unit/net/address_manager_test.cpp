@@ -33,7 +33,7 @@ class address_manager : public testing::Test {
     }
     bool keeps_after_setup() const {
         const auto remover = address_remover_of(link, root).value_or(address_remover());
-        const auto actions = cli::keep_addresses({{{link.name, remover}}, {}});
+        const auto actions = setup::keep_addresses({{{link.name, remover}}, {}});
         return keeps_with(actions.at(0).file, actions.at(0).content);
     }
 
@@ -66,18 +66,19 @@ TEST_F(address_manager, follows_the_files_of_networkd) {
 }
 
 TEST(manager_plan, leaves_an_interface_alone_that_a_drop_in_would_harm) {
-    EXPECT_THAT(cli::keep_addresses({{{"eth0", {}, "it has a stand-in"}}, {}}), testing::IsEmpty());
+    EXPECT_THAT(setup::keep_addresses({{{"eth0", {}, "it has a stand-in"}}, {}}),
+                testing::IsEmpty());
 }
 
 TEST(manager_plan, releases_an_interface_that_is_no_longer_to_be_kept) {
-    cli::manager_facts facts;
-    facts.of_network_manager = cli::keeping_section("eth0") + cli::keeping_section("eth1");
+    plan::manager_facts facts;
+    facts.of_network_manager = status::keeping_section("eth0") + status::keeping_section("eth1");
     facts.to_release = {{"eth0", loss_need::ends_service}};
-    const auto actions = cli::keep_addresses(facts);
+    const auto actions = setup::keep_addresses(facts);
     ASSERT_EQ(actions.size(), 2U);
-    EXPECT_EQ(actions[0].content, cli::keeping_section("eth1"));
+    EXPECT_EQ(actions[0].content, status::keeping_section("eth1"));
     EXPECT_THAT(actions[1].command, testing::Contains("reload"));
-    const auto found = cli::manager_findings(facts);
+    const auto found = status::manager_findings(facts);
     ASSERT_EQ(found.size(), 1U);
     EXPECT_THAT(found[0].line(),
                 testing::ContainsRegex("eth0.*no fencing; run diskhb setup --apply"));
@@ -120,7 +121,7 @@ loss_need need_with(manager_kind manager, std::size_t nodes,
         "corosync.conf");
     conf.nodes.resize(nodes);
     const ip_address own{ip_family::v4, {10, 0, 0, 1}};
-    cluster_node node{{}, {}, {own}, cli::guards_in(conf, cib)};
+    cluster_node node{{}, {}, {own}, status::guards_in(conf, cib)};
     node.ports.links.emplace_back().index = 1;
     node.ports.addresses.push_back({1, "", own, 24});
     return need_of_loss(manager, {node.ports.links.front()}, node);

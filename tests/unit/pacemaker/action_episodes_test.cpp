@@ -5,7 +5,7 @@
 
 #include "plugin/pacemaker/cib/pacemaker_fencing.hpp"
 
-namespace diskhb::rules::action_episodes_tests {
+namespace diskhb::pacemaker::action_episodes_tests {
 namespace {
 
 using control::episode;
@@ -208,7 +208,7 @@ TEST_F(action_story, stays_small) {
 }
 
 TEST(fencing_history, is_read_from_both_releases) {
-    const auto status = model::fencing_status_in(model::xml_node(R"(<pacemaker-result><list>
+    const auto status = fencing_status_in(xml_node(R"(<pacemaker-result><list>
       <fence_event status="success" target="a" completed="2027-01-15 08:00:00Z"/>
       <fence_event status="failed" completed="2027-01-15 08:00:01.250000Z" exit-reason="why"/>
       <fence_event status="pending" extended-status="3"/></list><status code="0"/>
@@ -217,8 +217,8 @@ TEST(fencing_history, is_read_from_both_releases) {
     EXPECT_EQ(status.history[0].state, "duplicate");
     EXPECT_EQ(status.history[1].completed_at_s, 1'800'000'001);
     EXPECT_EQ(status.history[2].state, "completed");
-    EXPECT_FALSE(model::fencing_status_in(model::xml_node("<cut")).connected);
+    EXPECT_FALSE(fencing_status_in(xml_node("<cut")).connected);
 }
 
 }  // namespace
-}  // namespace diskhb::rules::action_episodes_tests
+}  // namespace diskhb::pacemaker::action_episodes_tests

@@ -5,7 +5,7 @@
 
 #include "plugin/pacemaker/cib/pacemaker_agents.hpp"
 
-namespace diskhb::model::agents_tests {
+namespace diskhb::pacemaker::agents_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -42,7 +42,7 @@ TEST(agent_resources, have_the_defaults_of_their_agents) {
     const auto ring = agents_of(primitive()).at(0);
     EXPECT_THAT(ring.command, ElementsAre("diskhb", "verdict", "--attributes"));
     EXPECT_EQ(ring.agent.dampen, 5s);
-    EXPECT_EQ(ring.agent.written, (rules::value_map{{"spare", "0"}}));
+    EXPECT_EQ(ring.agent.written, (value_map{{"spare", "0"}}));
     EXPECT_FALSE(ring.agent.has_health || !ring.agent.in_rules.empty() || ring.agent.interval);
     const auto copy = agents_of(primitive("", "copy")).at(0);
     EXPECT_THAT(copy.command,
@@ -62,7 +62,7 @@ TEST(agent_resources, inherit_parameters_as_in_pacemaker) {
                 set_of("interface", "dhb1", "id='shared'")))
             .at(0);
     EXPECT_EQ(ring.agent.dampen, 2min);
-    EXPECT_EQ(ring.agent.written, (rules::value_map{{"spare", "1"}}));
+    EXPECT_EQ(ring.agent.written, (value_map{{"spare", "1"}}));
     EXPECT_TRUE(ring.agent.has_health);
     EXPECT_EQ(ring.command.back(), "--ring=dhb1");
 }
@@ -110,4 +110,4 @@ TEST(agent_resources, have_the_last_result_of_their_monitor) {
 }
 
 }  // namespace
-}  // namespace diskhb::model::agents_tests
+}  // namespace diskhb::pacemaker::agents_tests

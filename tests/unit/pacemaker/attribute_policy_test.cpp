@@ -9,7 +9,7 @@
 
 #include "plugin/pacemaker/policy/pause_watch.hpp"
 
-namespace diskhb::rules::attribute_policy_tests {
+namespace diskhb::pacemaker::attribute_policy_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -285,7 +285,7 @@ TEST_F(node_attributes, tell_the_end_of_a_fault_to_which_the_last_process_was_wi
 
 TEST(pause_watch, waits_after_a_change_of_the_network) {
     pause_watch watch;
-    network_outlook outlook;
+    paths::network_outlook outlook;
     EXPECT_TRUE(watch.step(0, outlook, 100s));
     outlook.nodes_on_ring = 1;
     EXPECT_FALSE(watch.step(0, outlook, 110s));
@@ -303,4 +303,4 @@ TEST(pause_watch, waits_for_the_next_command_but_not_for_ever) {
 }
 
 }  // namespace
-}  // namespace diskhb::rules::attribute_policy_tests
+}  // namespace diskhb::pacemaker::attribute_policy_tests

@@ -5,7 +5,7 @@
 
 #include "plugin/pacemaker/cib/xml.hpp"
 
-namespace diskhb::cli::cib_tests {
+namespace diskhb::pacemaker::cib_tests {
 namespace {
 
 using testing::ElementsAre;
@@ -24,10 +24,10 @@ TEST(agents_in, takes_nothing_of_the_owner_for_ours) {
     const auto found = agents_in(cib);
     EXPECT_THAT(found.ids, ElementsAre("ring-clone", "ring", "q"));
     EXPECT_EQ(found.dependant, "");
-    const model::xml_node rest(model::xml_node(cib).text_without(former_rules_xpath));
+    const xml_node rest(xml_node(cib).text_without(former_rules_xpath));
     EXPECT_THAT(rest.values("//rsc_location/@id"), ElementsAre("diskhb-follow-me"));
     EXPECT_TRUE(agents_in(std::string(cib, 300)).ids.empty());
 }
 
 }  // namespace
-}  // namespace diskhb::cli::cib_tests
+}  // namespace diskhb::pacemaker::cib_tests

@@ -7,7 +7,7 @@
 #include "plugin/pacemaker/cib/pacemaker_agents.hpp"
 #include "plugin/pacemaker/cib/pacemaker_resources.hpp"
 
-namespace diskhb::model::history_tests {
+namespace diskhb::pacemaker::history_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -53,7 +53,7 @@ class failed_starts : public testing::Test {
                 cleaned.push_back(
                     fmt::format("{}", fmt::join(cleanup_command(found, each, 1), " ")));
                 attributes.clear();
-                if (each.kind != rules::cleanup_kind::fail_count) {
+                if (each.kind != cleanup_kind::fail_count) {
                     history[1].erase(each.resource);
                 }
             }
@@ -79,7 +79,7 @@ class failed_starts : public testing::Test {
     }
 
     std::chrono::seconds now{1'800'000'000};
-    rules::outage_cleanup policy;
+    outage_cleanup policy;
     std::map<unsigned, std::map<std::string, std::string>> history;
     std::string attributes;
     std::string running;  // on node 2
@@ -154,7 +154,7 @@ TEST_F(failed_starts, of_a_resource_that_runs_elsewhere_wait_for_the_end) {
     policy.note(0, now);
     live(10s);
     EXPECT_TRUE(has("moved"));
-    policy = rules::outage_cleanup(policy.current());  // a new process finishes the work
+    policy = outage_cleanup(policy.current());  // a new process finishes the work
     live(3s);
     EXPECT_FALSE(has("moved"));
 }
@@ -170,10 +170,10 @@ TEST_F(failed_starts, interrupt_pacemaker_only_for_a_resource_that_is_down) {
     EXPECT_FALSE(has("down"));
     EXPECT_EQ(cleaned.size(), 1U);
     is_idle = true;
-    live(rules::outage_cleanup::round);
+    live(outage_cleanup::round);
     EXPECT_EQ(cleaned.size(), 2U) << "one at a time";
     is_idle = false;
-    live(rules::outage_cleanup::patience);
+    live(outage_cleanup::patience);
     EXPECT_EQ(cleaned.size(), 3U);
     EXPECT_FALSE(policy.current());
 }
@@ -256,14 +256,14 @@ TEST(degraded_results, go_only_after_a_healthy_monitor_of_our_agent_on_this_node
 }
 
 TEST(stranded_address, goes_only_when_pacemaker_has_given_it_up) {
-    using rules::address_fate;
+    using pacemaker::address_fate;
     const auto fate = [](const char* how, unsigned node, bool is_stranded) {
         const xml_node state(
             fmt::format("<r><resources><resource id='vip' resource_agent='ocf:heartbeat:IPaddr2' "
                         "role='Started' "
                         "{}><node id='{}'/></resource></resources></r>",
                         how, node));
-        return rules::fate_of_address(place_of_address(state, "vip", 1), is_stranded);
+        return fate_of_address(place_of_address(state, "vip", 1), is_stranded);
     };
     const char* const well = "managed='true' failed='false'";
     EXPECT_EQ(fate(well, 1, true), address_fate::watch);
@@ -276,4 +276,4 @@ TEST(stranded_address, goes_only_when_pacemaker_has_given_it_up) {
 }
 
 }  // namespace
-}  // namespace diskhb::model::history_tests
+}  // namespace diskhb::pacemaker::history_tests

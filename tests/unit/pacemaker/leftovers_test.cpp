@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
-namespace diskhb::model::leftovers_tests {
+namespace diskhb::pacemaker::leftovers_tests {
 namespace {
 
 using testing::ElementsAre;
@@ -68,4 +68,4 @@ TEST(leftovers, keep_the_delay_while_a_member_may_be_fenced_for_its_standby) {
 }
 
 }  // namespace
-}  // namespace diskhb::model::leftovers_tests
+}  // namespace diskhb::pacemaker::leftovers_tests

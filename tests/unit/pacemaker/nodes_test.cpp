@@ -3,7 +3,7 @@
 
 #include "plugin/pacemaker/cib/pacemaker_nodes.hpp"
 
-namespace diskhb::model::nodes_tests {
+namespace diskhb::pacemaker::nodes_tests {
 namespace {
 
 TEST(pacemaker_nodes, name_the_members) {
@@ -51,4 +51,4 @@ TEST(pacemaker_nodes, are_in_standby_by_either_kind_of_attribute) {
 }
 
 }  // namespace
-}  // namespace diskhb::model::nodes_tests
+}  // namespace diskhb::pacemaker::nodes_tests

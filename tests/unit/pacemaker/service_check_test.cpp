@@ -6,7 +6,7 @@
 
 #include "plugin/text/path_text.hpp"
 
-namespace diskhb::health::service_check_tests {
+namespace diskhb::pacemaker::service_check_tests {
 namespace {
 
 using testing::AllOf;
@@ -32,7 +32,7 @@ TEST(service_check, notes_where_no_evidence_could_be_had) {
                 testing::MatchesRegex("note: .*would close: eth0 has no gateway"));
     control::paths_status paths;
     paths.services = services;
-    EXPECT_THAT(cli::path_lines(paths), testing::ContainsRegex("the ring closes .*no gateway"));
+    EXPECT_THAT(text::path_lines(paths), testing::ContainsRegex("the ring closes .*no gateway"));
 }
 
 TEST(service_check, only_notes_idle_keys) {
@@ -51,4 +51,4 @@ TEST(service_check, only_notes_idle_keys) {
 }
 
 }  // namespace
-}  // namespace diskhb::health::service_check_tests
+}  // namespace diskhb::pacemaker::service_check_tests

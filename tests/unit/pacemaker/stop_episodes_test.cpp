@@ -4,7 +4,7 @@
 
 #include "plugin/pacemaker/cib/pacemaker_resources.hpp"
 
-namespace diskhb::model::stop_episodes_tests {
+namespace diskhb::pacemaker::stop_episodes_tests {
 namespace {
 
 using testing::ElementsAre;
@@ -36,7 +36,7 @@ class stopped_resources : public testing::Test {
     }
 
     std::map<std::string, std::string> resources_;
-    rules::stop_episodes stops_;
+    stop_episodes stops_;
     std::int64_t now_ms_ = 1'800'000'000'000;
     int calls_ = 0;
 };
@@ -85,4 +85,4 @@ TEST_F(stopped_resources, make_one_short_episode_of_many) {
 }
 
 }  // namespace
-}  // namespace diskhb::model::stop_episodes_tests
+}  // namespace diskhb::pacemaker::stop_episodes_tests

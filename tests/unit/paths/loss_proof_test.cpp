@@ -5,14 +5,14 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::ringd::loss_proof_tests {
+namespace diskhb::paths::loss_proof_tests {
 namespace {
 
 using namespace std::chrono_literals;
 
-constexpr link_set ring = 2;
+constexpr notes::link_set ring = 2;
 
-path_view view_with(bool has_network) { return {false, {{1, has_network}}}; }
+notes::path_view view_with(bool has_network) { return {false, {{1, has_network}}}; }
 
 class loss_proof_test : public testing::Test {
   protected:
@@ -211,7 +211,7 @@ TEST_F(loss_proof_test, cannot_tell_without_the_volume_or_without_access_to_coro
 }
 
 TEST(loss_patience, outlasts_totem_and_the_first_pings_of_knet) {
-    path_config config;
+    config::path_config config;
     config.rules.token = 10s;
     config.rules.consensus = 12s;
     EXPECT_EQ(loss_report::patience_of(config), 25s);
@@ -220,4 +220,4 @@ TEST(loss_patience, outlasts_totem_and_the_first_pings_of_knet) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd::loss_proof_tests
+}  // namespace diskhb::paths::loss_proof_tests

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::ringd::nodes_on_ring_tests {
+namespace diskhb::notes::nodes_on_ring_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -12,20 +12,20 @@ using std::chrono::milliseconds;
 unsigned count(bool is_reached, milliseconds unanswered, milliseconds silent,
                bool runs_corosync = true, ring_offer ring = ring_offer::yes,
                const std::vector<std::uint32_t>& members = {1, 2}) {
-    path_input input;
-    peer_sight& peer = input.peers.emplace_back();
+    paths::path_input input;
+    paths::peer_sight& peer = input.peers.emplace_back();
     peer.node_id = 2;
     peer.silent_for = silent;
     peer.unanswered_for = unanswered;
     if (runs_corosync) {
         peer.view.emplace();
     }
-    path_decision decision;
+    paths::path_decision decision;
     decision.view.emplace().entries.push_back(
         {.node_id = 2, .ring = ring, .is_reached = is_reached});
-    path_rules rules;
+    config::path_rules rules;
     rules.token = 3s;
-    return nodes_on_ring(input, decision, rules, members);
+    return paths::nodes_on_ring(input, decision, rules, members);
 }
 
 TEST(nodes_on_ring, counts_a_node_before_knet_gives_its_link_up) {
@@ -52,4 +52,4 @@ TEST(nodes_on_ring, counts_a_parted_node_until_it_is_a_member_again) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd::nodes_on_ring_tests
+}  // namespace diskhb::notes::nodes_on_ring_tests

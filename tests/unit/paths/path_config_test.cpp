@@ -50,15 +50,15 @@ class path_config_test : public testing::Test {
         return test::config_error_of([&] { with(keys); });
     }
 
-    cli::plan_facts before_setup() const {
-        cli::plan_facts input;
+    plan::plan_facts before_setup() const {
+        plan::plan_facts input;
         input.conf_text = conf_text(false);
         input.conf = corosync::parse_corosync_conf(input.conf_text, "/etc/corosync/corosync.conf");
         input.wish.volumes = {"/dev/x"};
         return input;
     }
-    static daemon_config after_setup(const cli::plan_facts& input) {
-        const auto plan = cli::plan_for(input);
+    static daemon_config after_setup(const plan::plan_facts& input) {
+        const auto plan = setup::plan_for(input);
         return read(plan.new_config, plan.new_conf);
     }
 
@@ -72,11 +72,13 @@ TEST_F(path_config_test, has_only_the_key_services_without_corosync) {
         "[cluster]\nname = 'c'\nnodes = [{id = 1, name = 'n1', address = '192.0.2.1'}, "
         "{id = 2, name = 'n2', address = '192.0.2.2'}]\n";
     EXPECT_FALSE(with("").paths.has_host_list());
-    EXPECT_EQ(with(hosts).paths.host_services, service_rule::unset);
-    EXPECT_EQ(with(hosts + "[paths]\nservices = 'stay'").paths.host_services, service_rule::stay);
+    EXPECT_EQ(with(hosts).paths.host_services, config::service_rule::unset);
+    EXPECT_EQ(with(hosts + "[paths]\nservices = 'stay'").paths.host_services,
+              config::service_rule::stay);
     EXPECT_FALSE(with(hosts + "[paths]\nservices = 'move'").paths.rules.may_close());
     EXPECT_FALSE(with(hosts).paths.avoids_faulty_network);
-    EXPECT_EQ(with(hosts + "[paths]\nservices = 'auto'").paths.host_services, service_rule::unset);
+    EXPECT_EQ(with(hosts + "[paths]\nservices = 'auto'").paths.host_services,
+              config::service_rule::unset);
     for (const char* const key : {"relay = true", "max_on_ring_s = 60", "services = 'close'"}) {
         EXPECT_THAT(refusal_of(hosts + "[paths]\n" + key), HasSubstr("needs Corosync"));
     }
@@ -103,8 +105,8 @@ TEST_F(path_config_test, probes_and_may_avoid_the_network_but_not_the_ring) {
 }
 
 TEST_F(path_config_test, reads_the_keys_of_the_standby_as_a_close) {
-    using enum service_rule;
-    const std::map<std::string, service_rule> cases{
+    using enum config::service_rule;
+    const std::map<std::string, config::service_rule> cases{
         {"", unset},
         {"services = 'auto'", close},
         {"services = 'move'", move},
@@ -194,7 +196,7 @@ TEST_F(path_config_test, gets_a_free_port_from_setup_also_without_peers) {
     auto input = before_setup();
     input.wish.without_peers = true;
     EXPECT_EQ(after_setup(input).peers.port, 5403);
-    EXPECT_THAT(cli::plan_for(input).price, testing::Contains(HasSubstr("5403")));
+    EXPECT_THAT(setup::plan_for(input).price, testing::Contains(HasSubstr("5403")));
 }
 
 TEST_F(path_config_test, is_added_by_a_first_setup_to_a_file_that_does_not_decide_it) {
@@ -203,7 +205,7 @@ TEST_F(path_config_test, is_added_by_a_first_setup_to_a_file_that_does_not_decid
     EXPECT_TRUE(after_setup(input).paths.avoids_faulty_network);
     input.config = cli::parse_host_config(
         input.config.text.value_or("") + "[paths]\navoid_faulty_network = false\n", "d.toml");
-    EXPECT_EQ(cli::plan_for(input).new_config, input.config.text);
+    EXPECT_EQ(setup::plan_for(input).new_config, input.config.text);
 }
 
 TEST_F(path_config_test, is_edited_in_a_file_that_begins_with_a_byte_order_mark) {
@@ -211,7 +213,7 @@ TEST_F(path_config_test, is_edited_in_a_file_that_begins_with_a_byte_order_mark)
     input.config = cli::parse_host_config(
         "\xef\xbb\xbf[paths]\nstop_deadline_s = 9\n[[ring]]\nlink = 1\nvolume = '/dev/x'\n",
         "d.toml");
-    EXPECT_THAT(cli::plan_for(input).new_config, testing::Not(HasSubstr("stop_deadline_s")));
+    EXPECT_THAT(setup::plan_for(input).new_config, testing::Not(HasSubstr("stop_deadline_s")));
 }
 
 }  // namespace

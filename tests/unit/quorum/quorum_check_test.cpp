@@ -33,7 +33,7 @@ class quorum_check_of : public testing::Test {
     std::string conf_text = file("corosync-quorum.conf");
     std::string toml_text = file("diskhb-quorum.toml");
     std::string sbd;
-    std::vector<sbd_device_facts> sbd_devices;
+    std::vector<health::sbd_device_facts> sbd_devices;
     std::vector<std::string> ring_volumes;
     quorum_volume_facts volume{"/dev/disk/by-id/wwn-0x5000c500a1b2c3d4",
                                "",
@@ -88,8 +88,8 @@ class quorum_check_of : public testing::Test {
         conf_text =
             replaced(conf_text, "sync_timeout: 15000", "sync_timeout: " + std::to_string(sync_ms));
     }
-    quorum_slot_report block_of(unsigned node, std::uint32_t linger_ms) const {
-        quorum_slot_report report;
+    volume::quorum_slot_report block_of(unsigned node, std::uint32_t linger_ms) const {
+        volume::quorum_slot_report report;
         report.slot = static_cast<format::slot_index>(node - 1);
         report.block.node_id = node;
         report.block.state = format::quorum_state::running;
@@ -301,7 +301,7 @@ TEST_F(quorum_check_of, a_path_whose_failover_outlasts_a_vote_gives_advice) {
 }
 
 TEST_F(quorum_check_of, an_unreadable_block_reports_unknown) {
-    quorum_slot_report torn;
+    volume::quorum_slot_report torn;
     torn.slot = 1;
     torn.error = errc::torn;
     volume.slots = {torn};

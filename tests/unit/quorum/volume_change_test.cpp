@@ -12,8 +12,8 @@ namespace {
 
 using testing::AllOf;
 using testing::HasSubstr;
-constexpr auto finish = change_end::finish;
-constexpr auto take_back = change_end::take_back;
+constexpr auto finish = quorumd::change_end::finish;
+constexpr auto take_back = quorumd::change_end::take_back;
 
 class volume_change : public testing::Test {
   protected:
@@ -45,18 +45,18 @@ class volume_change : public testing::Test {
             return std::string("refused: ") + error.what();
         }
     }
-    std::string meant(change_end end) const {
-        return outcome([&] { return *volumes_meant(end, status_, file_).begin(); });
+    std::string meant(quorumd::change_end end) const {
+        return outcome([&] { return *quorumd::volumes_meant(end, status_, file_).begin(); });
     }
-    std::string waits(change_end end, const std::string& volume) const {
-        return outcome([&] { return wait_to_end(end, status_, {volume}); });
+    std::string waits(quorumd::change_end end, const std::string& volume) const {
+        return outcome([&] { return quorumd::wait_to_end(end, status_, {volume}); });
     }
     static auto refused(const char* why, const std::string& in_force) {
         return AllOf(HasSubstr("refused: "), HasSubstr(why), HasSubstr("in force: " + in_force));
     }
 
     control::quorum_daemon_status status_;
-    quorum_volume_keys file_{"x.toml", {"/s"}, {"/t"}, {}};
+    quorumd::quorum_volume_keys file_{"x.toml", {"/s"}, {"/t"}, {}};
 
   private:
     void add_volume(const std::string& path, const char* set) {
@@ -80,8 +80,8 @@ TEST_F(volume_change, keeps_a_volume_that_is_in_both_sets) {
     here("joint", "/s", "/t");
     status_.volumes[0].set = "both";
     file_.new_volumes = {"/t", "/s"};
-    EXPECT_EQ(volumes_meant(finish, status_, file_), (path_set{"/s", "/t"}));
-    EXPECT_EQ(volumes_meant(take_back, status_, file_), path_set{"/s"});
+    EXPECT_EQ(quorumd::volumes_meant(finish, status_, file_), (quorumd::path_set{"/s", "/t"}));
+    EXPECT_EQ(quorumd::volumes_meant(take_back, status_, file_), quorumd::path_set{"/s"});
 }
 
 TEST_F(volume_change, that_has_ended_can_only_be_ended_the_same_way_again) {
@@ -123,7 +123,7 @@ TEST_F(volume_change, waits_for_live_nodes_that_follow) {
     EXPECT_EQ(waits(finish, "/t"), "node 2 must stop using the other volumes");
     node_two("leaving", "/t", 1, "starting");
     EXPECT_EQ(waits(finish, "/t"), "node 2 must stop using the other volumes");
-    EXPECT_EQ(wait_to_begin(status_, file_), "node 2 must stop using the other volumes");
+    EXPECT_EQ(quorumd::wait_to_begin(status_, file_), "node 2 must stop using the other volumes");
     node_two("stable", "/t", 1);
     EXPECT_EQ(waits(finish, "/t"), "");
 }
@@ -140,7 +140,7 @@ TEST_F(volume_change, ignores_nodes_that_are_down_or_state_nothing) {
     for (const char* state : {"silent", "stopped", "unknown"}) {
         node_two("stable", "/s", 0, state);
         here("joint", "/s", "/t");
-        EXPECT_THAT(next_after_begin(status_, file_), HasSubstr("volumes finish"));
+        EXPECT_THAT(quorumd::next_after_begin(status_, file_), HasSubstr("volumes finish"));
         here("stable", "/t");
         EXPECT_EQ(waits(finish, "/t"), "");
     }

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace diskhb::ringd::change_log_tests {
+namespace diskhb::daemon::change_log_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -41,10 +41,10 @@ class change_log_test : public testing::Test {
     }
     std::uint64_t& count(counter which) { return now_.counters[static_cast<std::size_t>(which)]; }
 
-    ring_config config_;
+    ringd::ring_config config_;
     statistics now_;
     std::chrono::nanoseconds clock_ = 100s;
-    change_log log_{config_};
+    ringd::change_log log_{config_};
 };
 
 TEST_F(change_log_test, logs_each_change_of_the_ring_once) {
@@ -207,9 +207,9 @@ TEST_F(change_log_test, does_not_log_blocks_torn_by_a_concurrent_write) {
 
 TEST_F(change_log_test, summarises_a_ring_for_systemd) {
     now_.peers[0].state = peer_state::alive;
-    EXPECT_EQ(summary(config_, now_), "dhb0 running, 1 of 2 peers alive");
+    EXPECT_EQ(ringd::summary(config_, now_), "dhb0 running, 1 of 2 peers alive");
     now_.io_pending = 32s;
-    EXPECT_EQ(summary(config_, now_), "dhb0 is getting no response from its volume");
+    EXPECT_EQ(ringd::summary(config_, now_), "dhb0 is getting no response from its volume");
 }
 
 TEST_F(change_log_test, logs_when_a_peer_becomes_late_and_when_it_recovers) {
@@ -322,4 +322,4 @@ TEST_F(change_log_test, gives_each_state_of_a_peer_its_message_id) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd::change_log_tests
+}  // namespace diskhb::daemon::change_log_tests

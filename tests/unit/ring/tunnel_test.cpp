@@ -131,8 +131,9 @@ TEST_F(tunnel_test, takes_the_data_of_a_slow_ring_but_never_its_pings) {
 
 TEST(ring_choice, leaves_a_slow_ring_only_for_one_that_is_up_and_clearly_faster) {
     const auto chosen = [](auto first, auto second, bool is_up = true, unsigned former = 1) {
-        return choose_ring(
-            std::array{sound_ring{1, true, 9ms, first}, sound_ring{2, is_up, 9ms, second}}, former);
+        return paths::choose_ring(std::array{paths::sound_ring{1, true, 9ms, first},
+                                             paths::sound_ring{2, is_up, 9ms, second}},
+                                  former);
     };
     EXPECT_EQ(chosen(100ms, 0ms), 2U);
     EXPECT_EQ(chosen(100ms, 0ms, false), 1U);
@@ -140,11 +141,15 @@ TEST(ring_choice, leaves_a_slow_ring_only_for_one_that_is_up_and_clearly_faster)
     EXPECT_EQ(chosen(6ms, 0ms), 1U);
     EXPECT_EQ(chosen(6ms, 0ms, true, 2), 2U);
     EXPECT_EQ(chosen(1ms, 0ms, true, 2), 1U);
-    EXPECT_FALSE(choose_ring({}, 1));
-    EXPECT_EQ(choose_ring(std::array{sound_ring{1, true, 160ms}, sound_ring{2, true, 70ms}}, 1),
-              2U);
-    EXPECT_EQ(choose_ring(std::array{sound_ring{1, true, 160ms}, sound_ring{2, true, 140ms}}, 1),
-              1U);
+    EXPECT_FALSE(paths::choose_ring({}, 1));
+    EXPECT_EQ(
+        paths::choose_ring(
+            std::array{paths::sound_ring{1, true, 160ms}, paths::sound_ring{2, true, 70ms}}, 1),
+        2U);
+    EXPECT_EQ(
+        paths::choose_ring(
+            std::array{paths::sound_ring{1, true, 160ms}, paths::sound_ring{2, true, 140ms}}, 1),
+        1U);
 }
 
 TEST_F(tunnel_test, sends_a_copy_in_a_lower_class_unless_it_is_too_large_or_stands_back) {
@@ -189,7 +194,7 @@ TEST_F(tunnel_test, drops_only_a_copy_whose_original_has_arrived) {
     bytes& back = last_.second;
     std::swap(back[15], back[19]);  // the two addresses
     tunnel_->deliver(2, back);
-    tunnel_->note_original(mark_of(payload, payload.size()));
+    tunnel_->note_original(notes::mark_of(payload, payload.size()));
     tunnel_->deliver(2, back);
     EXPECT_EQ(count(tunnel_counter::packets_written), 1U);
     back[8] = std::byte{64};  // the hop limit of knet's own packets

@@ -14,7 +14,7 @@
 #include "base/owned_fd.hpp"
 #include "plugin/net/widest_routes.hpp"
 
-namespace diskhb::ringd::host_reader_tests {
+namespace diskhb::sensor::host_reader_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -179,4 +179,4 @@ TEST_F(host_reader_test, takes_no_server_and_no_client_for_storage) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd::host_reader_tests
+}  // namespace diskhb::sensor::host_reader_tests

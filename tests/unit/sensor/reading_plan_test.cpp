@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::ringd::reading_plan_tests {
+namespace diskhb::sensor::reading_plan_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -112,4 +112,4 @@ TEST_F(reading_plan_test, is_blind_while_a_reading_does_not_end) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd::reading_plan_tests
+}  // namespace diskhb::sensor::reading_plan_tests

@@ -35,7 +35,7 @@ class running_settings : public testing::Test {
     }
     daemon_config follow(const std::map<std::string, std::string>& values,
                          const std::string& in_file = "") const {
-        return with_settings(read(in_file), root_, settings_of(values, nodes_));
+        return sensor::with_settings(read(in_file), root_, sensor::settings_of(values, nodes_));
     }
 
     const toml::table root_ = daemon::parse_toml(
@@ -70,15 +70,16 @@ TEST_F(running_settings, leave_the_keys_of_diskhb_and_the_ports) {
 TEST_F(running_settings, add_and_remove_a_quorum_device) {
     const auto paths =
         follow({{"quorum.device.model", "net"}, {"quorum.device.net.host", "192.0.2.9"}}).paths;
-    EXPECT_EQ(paths.rules.arbiter, quorum_arbiter::qdevice);
+    EXPECT_EQ(paths.rules.arbiter, config::quorum_arbiter::qdevice);
     EXPECT_EQ(paths.qnetd, net::parse_ip_address("192.0.2.9"));
     EXPECT_EQ(
         follow({{"runtime.votequorum.atb_type", "2"}, {"quorum.auto_tie_breaker_node", "highest"}})
             .paths.rules.tie_winner,
         2U);
-    EXPECT_EQ(follow({{"quorum.device.model", "disk"}}).paths.rules.arbiter, quorum_arbiter::disk);
+    EXPECT_EQ(follow({{"quorum.device.model", "disk"}}).paths.rules.arbiter,
+              config::quorum_arbiter::disk);
     EXPECT_EQ(follow({}, "quorum {\ndevice {\nmodel: disk\n}\n}\n").paths.rules.arbiter,
-              quorum_arbiter::none);
+              config::quorum_arbiter::none);
 }
 
 TEST_F(running_settings, change_the_votes_but_add_no_node) {
@@ -92,7 +93,8 @@ TEST_F(running_settings, have_the_tie_breaker_with_which_votequorum_has_started)
 }
 
 TEST_F(running_settings, are_those_of_the_file_without_corosync) {
-    EXPECT_EQ(with_settings(read("totem {\ntoken: 7000\n}\n"), root_, "").paths.rules.token, 7s);
+    EXPECT_EQ(sensor::with_settings(read("totem {\ntoken: 7000\n}\n"), root_, "").paths.rules.token,
+              7s);
 }
 
 }  // namespace

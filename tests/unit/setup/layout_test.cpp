@@ -21,14 +21,14 @@ using testing::Not;
 using testing::ThrowsMessage;
 
 // A quorum disk gets onto the first LUN only if it is there before the second.
-plan_facts with_two_luns(bool with_quorum = false) {
+plan::plan_facts with_two_luns(bool with_quorum = false) {
     auto input = plain_cluster(2);
     input.wish.with_quorum = with_quorum;
     if (with_quorum) {
-        input = after(input, plan_for(input));
+        input = after(input, setup::plan_for(input));
     }
     input.wish.volumes = {"/dev/q", "/dev/r"};
-    input = after(input, plan_for(input));
+    input = after(input, setup::plan_for(input));
     input.running.links = {{0, 1, 2}};
     serve_rings(input);
     return input;
@@ -38,34 +38,34 @@ TEST(two_luns, get_a_link_and_a_network_each) {
     const auto input = with_two_luns();
     EXPECT_THAT(input.config.links(), ElementsAre(1, 2));
     EXPECT_NE(input.conf.nodes[0].ring_address[1], input.conf.nodes[0].ring_address[2]);
-    EXPECT_FALSE(plan_for(input).changes_anything());
+    EXPECT_FALSE(setup::plan_for(input).changes_anything());
 }
 
 TEST(two_luns, are_replaced_only_while_no_node_needs_the_ring) {
     auto input = with_two_luns();
     input.wish.volumes = {"/dev/new", "/dev/r"};
-    const auto plan = plan_for(input);
+    const auto plan = setup::plan_for(input);
     EXPECT_THAT(parse_host_config(plan.new_config, "t").shared_volumes(),
                 ElementsAre("/dev/new", "/dev/r"));
     EXPECT_EQ(plan.new_conf, input.conf_text);
     EXPECT_TRUE(plan.obstacles.empty());
     input.cluster.views[1].others[1].on_network = false;
-    EXPECT_FALSE(plan_for(input).obstacles.empty());
+    EXPECT_FALSE(setup::plan_for(input).obstacles.empty());
 }
 
 TEST(two_luns, keep_that_of_the_quorum_disk) {
     auto input = with_two_luns(true);
     input.wish.volumes = {"/dev/new", "/dev/r"};
-    EXPECT_THAT([&] { plan_for(input); },
+    EXPECT_THAT([&] { setup::plan_for(input); },
                 ThrowsMessage<setup_error>(HasSubstr("also a quorum volume")));
     input.wish = {};
     input.wish.remove = true;
     input.wish.volumes = {"/dev/q"};
-    EXPECT_THROW(plan_for(input), setup_error);
+    EXPECT_THROW(setup::plan_for(input), setup_error);
     input.wish.volumes = {"/dev/typo"};
-    EXPECT_THROW(plan_for(input), setup_error);
+    EXPECT_THROW(setup::plan_for(input), setup_error);
     input.wish.volumes = {"/dev/r"};
-    EXPECT_THAT(plan_for(input).new_conf, HasSubstr("model: disk"));
+    EXPECT_THAT(setup::plan_for(input).new_conf, HasSubstr("model: disk"));
 }
 
 TEST(two_luns, keep_the_last_ring_that_works) {
@@ -73,17 +73,17 @@ TEST(two_luns, keep_the_last_ring_that_works) {
     input.wish = {};
     input.wish.remove = true;
     input.wish.volumes = {"/dev/q"};
-    EXPECT_TRUE(plan_for(input).obstacles.empty());
+    EXPECT_TRUE(setup::plan_for(input).obstacles.empty());
     std::vector damaged(3, input);
     damaged[0].cluster.notes[2].lost_links = {{1, 2, "dhb1"}};
     damaged[1].cluster.views[1].rings = {{1, true, 0, "dhb0", ""}, {2, false, 0, "dhb1", "lost"}};
     damaged[2].running.links = {{0, 1}};
     for (auto& each : damaged) {
-        const auto obstacles = plan_for(each).obstacles;
+        const auto obstacles = setup::plan_for(each).obstacles;
         ASSERT_EQ(obstacles.size(), 1U);
         EXPECT_THAT(obstacles.front().what(), HasSubstr("/dev/q has the last ring that works"));
         each.wish.volumes = {"/dev/r"};
-        EXPECT_TRUE(plan_for(each).obstacles.empty());
+        EXPECT_TRUE(setup::plan_for(each).obstacles.empty());
     }
 }
 
@@ -92,32 +92,32 @@ TEST(two_luns, drop_a_ring_again_after_its_lun_is_unmapped) {
     input.wish = {};
     input.wish.remove = true;
     input.wish.volumes = {"/dev/r"};
-    input.config = parse_host_config(plan_for(input).new_config, input.config.path);
+    input.config = parse_host_config(setup::plan_for(input).new_config, input.config.path);
     input.volumes.uuids.erase("/dev/r");
-    EXPECT_NO_THROW(plan_for(input));
+    EXPECT_NO_THROW(setup::plan_for(input));
     input.wish.volumes = {"/dev/mistyped"};
-    EXPECT_THROW(plan_for(input), setup_error);
+    EXPECT_THROW(setup::plan_for(input), setup_error);
 }
 
 TEST(two_luns, are_not_restarted_onto_a_volume_that_does_not_work) {
     auto input = with_two_luns();
     input.wish = {};
     input.config = parse_host_config(
-        with_ring_key(input.config.text.value_or(""), "t", 1, "volume", "'/dev/typo'"), "t");
-    EXPECT_EQ(actions_of(plan_for(input)), "");
+        plan::with_ring_key(input.config.text.value_or(""), "t", 1, "volume", "'/dev/typo'"), "t");
+    EXPECT_EQ(actions_of(setup::plan_for(input)), "");
     input.wish.relay = true;
-    ASSERT_EQ(plan_for(input).obstacles.size(), 1U);
-    EXPECT_THAT(plan_for(input).obstacles.front().what(), HasSubstr("/dev/typo"));
+    ASSERT_EQ(setup::plan_for(input).obstacles.size(), 1U);
+    EXPECT_THAT(setup::plan_for(input).obstacles.front().what(), HasSubstr("/dev/typo"));
 }
 
 TEST(two_luns, agree_on_the_ring_that_only_some_nodes_have_written) {
     const auto theirs = with_two_luns().config;
     auto input = plain_cluster(2);
     input.wish.with_quorum = false;
-    input = after(input, plan_for(input));
+    input = after(input, setup::plan_for(input));
     input.wish = {};
     input.others.configs = {theirs};
-    const auto plan = plan_for(input);
+    const auto plan = setup::plan_for(input);
     EXPECT_EQ(daemon::parse_toml(plan.new_config, "t"), theirs.root);
     EXPECT_TRUE(plan.format.empty() && plan.needs_all);
 }
@@ -137,12 +137,12 @@ class named_volumes : public testing::Test {
 
     std::string refusal() {
         input.wish.with_quorum = false;
-        survey_volumes(input);
-        const auto obstacles = plan_for(input).obstacles;
+        setup::survey_volumes(input);
+        const auto obstacles = setup::plan_for(input).obstacles;
         return obstacles.empty() ? "" : obstacles.front().what();
     }
 
-    plan_facts input = plain_cluster(2);
+    plan::plan_facts input = plain_cluster(2);
 
   private:
     const std::filesystem::path folder_ =
@@ -165,7 +165,7 @@ TEST_F(named_volumes, are_all_refused_before_one_is_formatted) {
 std::string command_for(const std::string& table) {
     auto input = plain_cluster(2);
     input.host.firewall.tables = daemon::parse_nft(table);
-    return plan_for(input).firewall_command;
+    return setup::plan_for(input).firewall_command;
 }
 
 TEST(firewall, gets_one_command_for_both_interfaces) {
@@ -181,8 +181,8 @@ TEST(firewall, gets_one_command_for_both_interfaces) {
     EXPECT_EQ(command_for(""), "");
 }
 
-void expect_to_ask_for_a_third(const plan_facts& input, const std::string& mode) {
-    EXPECT_THAT([&] { plan_for(input); },
+void expect_to_ask_for_a_third(const plan::plan_facts& input, const std::string& mode) {
+    EXPECT_THAT([&] { setup::plan_for(input); },
                 ThrowsMessage<setup_error>(HasSubstr(
                     "--volume /dev/q --volume /dev/r --quorum=" + mode + " --quorum-volume ")))
         << "a quorum disk in one of two rooms was accepted";
@@ -205,27 +205,27 @@ TEST(two_luns, get_a_new_quorum_disk_only_on_a_third) {
         input.wish.quorum_volume = "/dev/r";
         expect_to_ask_for_a_third(input, mode);
         input.wish.quorum_volume = "/dev/third";
-        EXPECT_THAT(plan_for(input).notes, Not(Contains(HasSubstr("room"))));
+        EXPECT_THAT(setup::plan_for(input).notes, Not(Contains(HasSubstr("room"))));
     }
 }
 
 TEST(two_luns, with_the_quorum_disk_on_one_are_told_but_not_refused) {
     auto input = with_two_luns(true);
-    EXPECT_THAT(plan_for(input).notes, Contains(HasSubstr("lies only on /dev/q")));
+    EXPECT_THAT(setup::plan_for(input).notes, Contains(HasSubstr("lies only on /dev/q")));
     input.wish = {};
-    EXPECT_THAT(plan_for(input).notes, Contains(HasSubstr("lies only on /dev/q")));
+    EXPECT_THAT(setup::plan_for(input).notes, Contains(HasSubstr("lies only on /dev/q")));
 
     auto without_table = input;
     const auto text = input.config.text.value_or("");
     without_table.config =
         parse_host_config(text.substr(0, text.find("[quorum]")), input.config.path);
-    EXPECT_THAT(plan_for(without_table).new_config, HasSubstr("[quorum]"));
+    EXPECT_THAT(setup::plan_for(without_table).new_config, HasSubstr("[quorum]"));
 
     input.wish.without_quorum = true;
-    EXPECT_THAT(plan_for(input).new_conf, Not(HasSubstr("model: disk")));
+    EXPECT_THAT(setup::plan_for(input).new_conf, Not(HasSubstr("model: disk")));
     input.wish = {};
     input.wish.remove = true;
-    EXPECT_THAT(plan_for(input).new_conf, Not(HasSubstr("model: disk")));
+    EXPECT_THAT(setup::plan_for(input).new_conf, Not(HasSubstr("model: disk")));
 }
 
 TEST(quorum_in_one_room, needs_several_rings_and_no_other_quorum_volume) {
@@ -244,7 +244,7 @@ TEST(quorum_in_one_room, needs_several_rings_and_no_other_quorum_volume) {
 }
 
 TEST(two_luns, hand_over_the_keys_of_peers) {
-    const auto text = without_ring(
+    const auto text = plan::without_ring(
         "[[ring]]\nlink = 1\npeers = true\n[ring.peer_addresses]\n1 = ['a']\n[[ring]]\nlink = 2\n",
         "t", 0);
     EXPECT_EQ(
@@ -253,39 +253,42 @@ TEST(two_luns, hand_over_the_keys_of_peers) {
 }
 
 TEST(sites, follow_from_who_sees_which_volume) {
-    const std::vector<site_view> right{
+    const std::vector<sites::site_view> right{
         {1, "n1", "A", "B", "A"}, {2, "n2", "B", "A", "B"}, {7, "n7", "A", "B", "A"}};
-    EXPECT_THAT(site_of(right, "A"), ElementsAre(1, 7));
-    EXPECT_NO_THROW(refuse_misfit({{1, "n1", "A", "", "A"}, {2, "n2", "", "A", ""}}));
-    for (const site_view& wrong : {site_view{7, "n7", "A", "A", "B"},
-                                   {7, "n7", "A", "", "A"},
-                                   {7, "n7", "A", "B", ""},
-                                   {7, "n7", "C", "A", "C"}}) {
+    EXPECT_THAT(sites::site_of(right, "A"), ElementsAre(1, 7));
+    EXPECT_NO_THROW(sites::refuse_misfit({{1, "n1", "A", "", "A"}, {2, "n2", "", "A", ""}}));
+    for (const sites::site_view& wrong : {sites::site_view{7, "n7", "A", "A", "B"},
+                                          {7, "n7", "A", "", "A"},
+                                          {7, "n7", "A", "B", ""},
+                                          {7, "n7", "C", "A", "C"}}) {
         EXPECT_THAT(
             [&] {
-                site_of({right[0], right[1], wrong}, "A");
+                sites::site_of({right[0], right[1], wrong}, "A");
             },
             ThrowsMessage<setup_error>(HasSubstr("n7")));
     }
-    EXPECT_THROW(site_of({right[0], right[2]}, "A"), setup_error);
+    EXPECT_THROW(sites::site_of({right[0], right[2]}, "A"), setup_error);
 }
 
 TEST(sites, take_a_new_array_beside_the_copy_of_the_lost_one) {
-    EXPECT_NO_THROW(refuse_misfit({{1, "n1", "", "", "A"}, {2, "n2", "B", "A", ""}}));
-    EXPECT_THROW(refuse_misfit({{1, "n1", "", "", "B"}, {2, "n2", "B", "B", ""}}), setup_error);
-    EXPECT_THROW(refuse_misfit({{1, "n1", "", "", "C"}, {2, "n2", "B", "A", ""}}), setup_error);
+    EXPECT_NO_THROW(sites::refuse_misfit({{1, "n1", "", "", "A"}, {2, "n2", "B", "A", ""}}));
+    EXPECT_THROW(sites::refuse_misfit({{1, "n1", "", "", "B"}, {2, "n2", "B", "B", ""}}),
+                 setup_error);
+    EXPECT_THROW(sites::refuse_misfit({{1, "n1", "", "", "C"}, {2, "n2", "B", "A", ""}}),
+                 setup_error);
     EXPECT_THAT(
         [] {
-            refuse_misfit({{1, "n1", "", "", "", 1 << 20}, {2, "n2", "", "", "", 2 << 20}});
+            sites::refuse_misfit({{1, "n1", "", "", "", 1 << 20}, {2, "n2", "", "", "", 2 << 20}});
         },
         ThrowsMessage<setup_error>(HasSubstr("another size")));
-    EXPECT_THAT(site_by_send_volumes({{1, "A"}, {2, "B"}, {5, "A"}}, "A", "B"), ElementsAre(1, 5));
-    EXPECT_TRUE(site_by_send_volumes({{1, "A"}, {2, "B"}, {5, "C"}}, "A", "B").empty());
+    EXPECT_THAT(sites::site_by_send_volumes({{1, "A"}, {2, "B"}, {5, "A"}}, "A", "B"),
+                ElementsAre(1, 5));
+    EXPECT_TRUE(sites::site_by_send_volumes({{1, "A"}, {2, "B"}, {5, "C"}}, "A", "B").empty());
 }
 
 TEST(host_list, stands_for_a_nodelist) {
     const auto read = [](const std::string& second) {
-        return daemon::host_list_in(
+        return config::host_list_in(
             daemon::parse_toml("ring = [{link = 1}]\n[cluster]\nname = 'c'\nnodes = [{id = 1, name "
                                "= 'a', address = '192.0.2.1'}, " +
                                    second + "]",

@@ -38,7 +38,7 @@ class model_node {
         return !uuid.empty() && uuid == uuid_of(ring.volume);
     }
 
-    plan_facts survey(const setup_wish& wish, const word_list& fresh = {}) const {
+    plan::plan_facts survey(const plan::setup_wish& wish, const plan::word_list& fresh = {}) const {
         auto input = plain_cluster(2);
         input.wish = wish;
         input.volumes.fresh = fresh;
@@ -50,13 +50,13 @@ class model_node {
     }
 
     // As the job does it. Returns false if it is killed, after this number of actions.
-    bool set_up(const setup_wish& wish, int actions_left = INT_MAX) {
-        const auto take = [&](const std::vector<setup_action>& actions) {
-            return std::ranges::all_of(actions, [&](const setup_action& action) {
+    bool set_up(const plan::setup_wish& wish, int actions_left = INT_MAX) {
+        const auto take = [&](const std::vector<plan::setup_action>& actions) {
+            return std::ranges::all_of(actions, [&](const plan::setup_action& action) {
                 return actions_left-- > 0 && (perform(action, wish), true);
             });
         };
-        word_list fresh;
+        plan::word_list fresh;
         for (bool has_next = true; has_next;) {
             auto input = survey(wish, fresh);
             const auto first = plan_or_throw(input);
@@ -71,7 +71,7 @@ class model_node {
                 input.others.agreed = plan_or_throw(input).new_conf;
             }
             const auto plan = plan_or_throw(input);
-            if (!std::ranges::all_of(plan.steps, take, &setup_step::actions)) {
+            if (!std::ranges::all_of(plan.steps, take, &plan::setup_step::actions)) {
                 return false;
             }
             has_next = plan.next != nullptr;
@@ -124,8 +124,8 @@ class model_node {
     std::set<std::string> agents;
 
   private:
-    static setup_plan plan_or_throw(const plan_facts& input) {
-        auto plan = plan_for(input);
+    static plan::setup_plan plan_or_throw(const plan::plan_facts& input) {
+        auto plan = setup::plan_for(input);
         if (!plan.obstacles.empty()) {
             throw setup_error(plan.obstacles.front());
         }
@@ -137,15 +137,15 @@ class model_node {
         return found == files.end() ? "" : found->second;
     }
 
-    void survey_files(plan_facts& input) const {
+    void survey_files(plan::plan_facts& input) const {
         set_conf(input, files.at(conf_path));
         input.config = config();
-        if (input.config.text && !beside_conf(before_suffix).empty() &&
-            !beside_conf(with_suffix).empty()) {
-            input.record = {beside_conf(before_suffix), beside_conf(with_suffix)};
+        if (input.config.text && !beside_conf(plan::before_suffix).empty() &&
+            !beside_conf(plan::with_suffix).empty()) {
+            input.record = {beside_conf(plan::before_suffix), beside_conf(plan::with_suffix)};
         }
         input.planned_text = beside_conf(quorumd::planned_suffix);
-        input.host.has_relay_drop_in = files.contains(relay_drop_in);
+        input.host.has_relay_drop_in = files.contains(traffic::relay_drop_in);
         input.pacemaker.runs = has_pacemaker;
         std::string resources;
         for (const auto& type : agents) {
@@ -158,7 +158,7 @@ class model_node {
         }
     }
 
-    void survey_cluster(plan_facts& input) const {
+    void survey_cluster(plan::plan_facts& input) const {
         auto& cluster = input.cluster = {};
         auto& votes = cluster.votes.emplace();
         votes.has_device = counts_device;
@@ -182,7 +182,7 @@ class model_node {
         }
     }
 
-    void survey_daemons(plan_facts& input) const {
+    void survey_daemons(plan::plan_facts& input) const {
         using enum health::ring_condition;
         input.running.links = links;
         for (const auto& [link, opened] : served) {
@@ -200,7 +200,7 @@ class model_node {
             std::inserter(input.host.active_units, input.host.active_units.end()));
     }
 
-    void survey_luns(plan_facts& input) const {
+    void survey_luns(plan::plan_facts& input) const {
         auto& volumes = input.volumes;
         volumes.uuids = uuids;
         for (const auto& path : dead) {
@@ -211,7 +211,7 @@ class model_node {
                              [&](const auto& path) { return !uuids.contains(path); });
     }
 
-    void format(const word_list& words, const setup_wish& wish) {
+    void format(const plan::word_list& words, const plan::setup_wish& wish) {
         const auto& volume = words.at(2);
         EXPECT_EQ(std::ranges::count(wish.all_volumes(), volume), 1) << volume << " is not named";
         EXPECT_EQ(uuid_of(volume), "") << volume << " is overwritten";
@@ -250,7 +250,7 @@ class model_node {
         }
     }
 
-    void change_cib(const word_list& words) {
+    void change_cib(const plan::word_list& words) {
         for (const char* const type : {"ring", "quorum"}) {
             const auto has = [&](const std::string& text) {
                 return words.back().find(text) != std::string::npos;
@@ -263,7 +263,7 @@ class model_node {
         }
     }
 
-    void change_files(const word_list& words) {
+    void change_files(const plan::word_list& words) {
         if (words.front() == "cp" && words.back() != "--attributes-only") {
             files[words.at(3)] = files.at(words.at(2));
         } else if (words.front() == "mv" || words.front() == "rm") {
@@ -271,7 +271,7 @@ class model_node {
         }
     }
 
-    void perform(const setup_action& action, const setup_wish& wish) {
+    void perform(const plan::setup_action& action, const plan::setup_wish& wish) {
         const auto& words = action.command;
         if (!action.file.empty()) {
             files[action.file] = action.content;

@@ -9,15 +9,15 @@
 
 namespace diskhb::cli {
 
-inline void set_conf(plan_facts& input, const std::string& text) {
+inline void set_conf(plan::plan_facts& input, const std::string& text) {
     input.conf_text = text;
     input.conf = corosync::parse_corosync_conf(text, corosync_path_default);
     input.node = input.conf.nodes.front();
 }
 
 // `totem`: further lines of that section.
-inline plan_facts plain_cluster(unsigned nodes, const std::string& totem = "") {
-    plan_facts input;
+inline plan::plan_facts plain_cluster(unsigned nodes, const std::string& totem = "") {
+    plan::plan_facts input;
     auto text =
         "totem {\n    cluster_name: tide\n    transport: knet\n" + totem + "}\nnodelist {\n";
     auto& votes = input.cluster.votes.emplace();
@@ -46,12 +46,12 @@ inline plan_facts plain_cluster(unsigned nodes, const std::string& totem = "") {
 }
 
 // The same node after the plan has run.
-inline plan_facts after(plan_facts input, const setup_plan& plan) {
+inline plan::plan_facts after(plan::plan_facts input, const plan::setup_plan& plan) {
     input.record = {input.conf_text, plan.new_conf};
     set_conf(input, plan.new_conf);
     input.config = parse_host_config(plan.new_config, input.config.path);
     input.running.links = {{0, plan.link}};
-    input.cluster.votes = input.cluster.votes.value_or(vote_count());
+    input.cluster.votes = input.cluster.votes.value_or(control::vote_count());
     input.cluster.votes->has_device = input.conf.has_our_device();
     for (const auto& volume : input.wish.all_volumes()) {
         input.volumes.uuids[volume] = "uuid of " + volume;
@@ -65,14 +65,14 @@ inline plan_facts after(plan_facts input, const setup_plan& plan) {
 }
 
 // diskhbd runs with the present diskhb.toml.
-inline void serve_rings(plan_facts& input) {
+inline void serve_rings(plan::plan_facts& input) {
     for (const auto& ring : health::layout_in(input.config).rings) {
         input.running.rings[ring.link] = {ring};
     }
 }
 
 // All actions in their order, a line each.
-inline std::string actions_of(const setup_plan& plan) {
+inline std::string actions_of(const plan::setup_plan& plan) {
     std::string text;
     for (const auto& step : plan.steps) {
         for (const auto& action : step.actions) {

@@ -16,7 +16,7 @@ namespace {
 
 // What the owner expects. The story keeps it, without asking the planner.
 struct expectation {
-    word_list rings;
+    plan::word_list rings;
     std::string mode;  // empty without a quorum disk
     bool has_relay = false;
     bool has_agents = true;  // if there is a Pacemaker
@@ -36,7 +36,7 @@ class story {
 
   public:
     model_node node;
-    setup_wish command;
+    plan::setup_wish command;
     expectation expected;
 
   private:
@@ -44,7 +44,8 @@ class story {
     bool has_sites() const { return first_.has_sites(); }
 
     void set_up() {
-        first_.volumes = one_in(3) ? word_list{"/lun/a", "/lun/b"} : word_list{"/lun/a"};
+        first_.volumes =
+            one_in(3) ? plan::word_list{"/lun/a", "/lun/b"} : plan::word_list{"/lun/a"};
         if (first_.volumes.size() == 1 && one_in(2)) {
             first_.copy_to = "/lun/remote";
             first_.receive = "/lun/copy";
@@ -114,7 +115,7 @@ class story {
         }
         for (unsigned id = 7; conf.nodes.size() == 2 && id <= 8; ++id) {
             std::string entry = fmt::format("node {{\nname: n{0}\nnodeid: {0}\n", id);
-            for (unsigned link = 0; is_used(conf, link); ++link) {
+            for (unsigned link = 0; ring::is_used(conf, link); ++link) {
                 const auto& first = conf.nodes.front().ring_address.at(link);
                 entry +=
                     fmt::format("ring{}_addr: {}{}\n", link, first.substr(0, first.size() - 1), id);
@@ -129,7 +130,7 @@ class story {
         expected.rule = "close";
         if (node.files.contains(model_node::config_path)) {
             auto& text = node.files.at(model_node::config_path);
-            text = with_key(text, "d.toml", "paths", "services", one_in(3) ? "stay" : "auto");
+            text = plan::with_key(text, "d.toml", "paths", "services", one_in(3) ? "stay" : "auto");
         }
     }
 
@@ -183,7 +184,7 @@ class story {
             text = undone(text, node.conf(), {link}, false, {text, text});
         }
         if (one_in(6)) {
-            node.files.erase(relay_drop_in);
+            node.files.erase(traffic::relay_drop_in);
         }
         node.has_pacemaker |= one_in(3);
         if (command.is_repair() && expected.rings.size() == 2 && one_in(2)) {
@@ -192,11 +193,11 @@ class story {
         }
     }
 
-    setup_wish first_;
+    plan::setup_wish first_;
 };
 
 void expect_ring(const model_node& node, const health::ring_layout& ring) {
-    EXPECT_TRUE(is_used(node.conf(), ring.link) && node.links.contains(ring.link));
+    EXPECT_TRUE(ring::is_used(node.conf(), ring.link) && node.links.contains(ring.link));
     EXPECT_TRUE(node.serves(ring.link) || node.uuid_of(ring.volume).empty()) << ring.volume;
     if (!ring.sites) {
         return;
@@ -218,7 +219,7 @@ void expect_ring(const model_node& node, const health::ring_layout& ring) {
 void expect_state(const model_node& node, const story& told) {
     const auto& expected = told.expected;
     const auto layout = health::layout_in(node.config());
-    word_list volumes;
+    plan::word_list volumes;
     std::set<std::string> units;
     for (const auto& ring : layout.rings) {
         volumes.push_back(ring.volume);
@@ -238,7 +239,7 @@ void expect_state(const model_node& node, const story& told) {
     EXPECT_EQ(node.enabled, units);
     EXPECT_EQ(node.running, units);
     EXPECT_EQ(!node.served.empty() && node.loaded.has_relay, expected.has_relay);
-    EXPECT_EQ(node.files.contains(relay_drop_in), expected.has_relay);
+    EXPECT_EQ(node.files.contains(traffic::relay_drop_in), expected.has_relay);
     if (!expected.rule.empty()) {
         EXPECT_EQ(layout.service_rule, expected.rule);
         EXPECT_EQ(node.loaded.service_rule, expected.rule);
@@ -256,8 +257,8 @@ void expect_to_finish(model_node node, const story& told) {
     node.set_up(told.command);
     expect_state(node, told);
     for (const auto& wish :
-         {told.command, told.expected.rings.empty() ? told.command : setup_wish()}) {
-        const auto again = plan_for(node.survey(wish));
+         {told.command, told.expected.rings.empty() ? told.command : plan::setup_wish()}) {
+        const auto again = setup::plan_for(node.survey(wish));
         EXPECT_FALSE(again.changes_anything()) << actions_of(again);
     }
 }

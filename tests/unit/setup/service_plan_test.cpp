@@ -13,24 +13,25 @@ using testing::AllOf;
 using testing::HasSubstr;
 using testing::Not;
 
-plan_facts new_cluster(unsigned nodes = 3) {
+plan::plan_facts new_cluster(unsigned nodes = 3) {
     auto input = plain_cluster(nodes);
     input.wish.with_quorum = false;
     input.pacemaker.runs = true;
-    input.host.attributes_unit = unit_state::stopped;
+    input.host.attributes_unit = plan::unit_state::stopped;
     return input;
 }
 
 host_config with_rule(const host_config& config, const std::string& rule) {
     return parse_host_config(
-        with_key(config.text.value_or(""), config.path, "paths", "services", rule), config.path);
+        plan::with_key(config.text.value_or(""), config.path, "paths", "services", rule),
+        config.path);
 }
 
 // Of this version, and without agents in the CIB. An empty `rule` leaves the key out.
-plan_facts running_with(const std::string& rule) {
+plan::plan_facts running_with(const std::string& rule) {
     auto input = new_cluster();
     input.pacemaker.runs = false;
-    input = after(input, plan_for(input));
+    input = after(input, setup::plan_for(input));
     input.pacemaker.runs = true;
     input.wish.volumes.clear();
     if (!rule.empty()) {
@@ -40,18 +41,19 @@ plan_facts running_with(const std::string& rule) {
     return input;
 }
 
-std::string rule_of(const plan_facts& input) {
-    return health::layout_in(parse_host_config(plan_for(input).new_config, "d.toml")).service_rule;
+std::string rule_of(const plan::plan_facts& input) {
+    return health::layout_in(parse_host_config(setup::plan_for(input).new_config, "d.toml"))
+        .service_rule;
 }
 
-std::string words_of(const plan_facts& input) {
-    const auto plan = plan_for(input);
+std::string words_of(const plan::plan_facts& input) {
+    const auto plan = setup::plan_for(input);
     return fmt::format("{}\n{}", fmt::join(plan.price, "\n"), fmt::join(plan.notes, "\n"));
 }
 
-std::string obstacle_of(const plan_facts& input) {
+std::string obstacle_of(const plan::plan_facts& input) {
     try {
-        const auto obstacles = plan_for(input).obstacles;
+        const auto obstacles = setup::plan_for(input).obstacles;
         return obstacles.empty() ? "" : obstacles.front().what();
     } catch (const setup_error& problem) {
         return problem.what();
@@ -78,12 +80,12 @@ TEST(service_plan, closes_on_proxmox) {
 TEST(service_plan, closes_without_the_package_of_the_agents) {
     auto input = new_cluster();
     input.others.lack_agents = true;
-    EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("cibadmin")));
+    EXPECT_THAT(actions_of(setup::plan_for(input)), Not(HasSubstr("cibadmin")));
     input.others.lack_agents = false;
     input.host.programs.erase("ocf:diskhb");
     EXPECT_EQ(rule_of(input), "close");
     EXPECT_EQ(obstacle_of(input), "");
-    EXPECT_THAT(actions_of(plan_for(input)),
+    EXPECT_THAT(actions_of(setup::plan_for(input)),
                 AllOf(Not(HasSubstr("cibadmin")), Not(HasSubstr("diskhb-attributes"))));
     EXPECT_THAT(words_of(input), HasSubstr("diskhb-resource-agents"));
 }
@@ -92,15 +94,16 @@ TEST(service_plan, closes_without_agents_and_a_repair_does_not_bring_them) {
     auto input = new_cluster();
     input.wish.without_agents = true;
     EXPECT_EQ(rule_of(input), "close");
-    EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("cibadmin")));
-    input = after(input, plan_for(input));
+    EXPECT_THAT(actions_of(setup::plan_for(input)), Not(HasSubstr("cibadmin")));
+    input = after(input, setup::plan_for(input));
     input.wish.without_agents = false;
     auto repair = input;
     repair.wish.volumes.clear();
-    EXPECT_EQ(actions_of(plan_for(repair)), "");
-    EXPECT_THAT(actions_of(plan_for(input)), HasSubstr("<clone")) << "--volume asks for them";
-    repair.config = parse_host_config(plan_for(input).new_config, "d.toml");
-    EXPECT_THAT(actions_of(plan_for(repair)), HasSubstr("<clone")) << "they were lost";
+    EXPECT_EQ(actions_of(setup::plan_for(repair)), "");
+    EXPECT_THAT(actions_of(setup::plan_for(input)), HasSubstr("<clone"))
+        << "--volume asks for them";
+    repair.config = parse_host_config(setup::plan_for(input).new_config, "d.toml");
+    EXPECT_THAT(actions_of(setup::plan_for(repair)), HasSubstr("<clone")) << "they were lost";
 }
 
 TEST(service_plan, recommends_the_tie_breaker_to_two_nodes_that_could_both_fence) {
@@ -121,7 +124,7 @@ std::string repaired(const std::string& paths) {
     const bool has_head = paths.starts_with('[');
     auto input = running_with("close");
     input.config = parse_host_config(has_head ? ring + paths : paths + ring, "d.toml");
-    const auto plan = plan_for(input);
+    const auto plan = setup::plan_for(input);
     EXPECT_FALSE(plan.needs_all) << "a node of version 0.6.0 would have nothing to do";
     auto text = plan.new_config;
     if (text != input.config.text) {
@@ -161,15 +164,15 @@ TEST(service_plan, lets_a_time_limit_close_the_ring_under_any_manager) {
 
 TEST(service_plan, switches_all_nodes_together) {
     auto input = running_with("stay");
-    const auto plain = plan_for(input).request;
+    const auto plain = setup::plan_for(input).request;
     input.wish.asks_to_close = true;
-    const auto plan = plan_for(input);
+    const auto plan = setup::plan_for(input);
     EXPECT_EQ(rule_of(input), "close");
     EXPECT_TRUE(plan.needs_all);
     EXPECT_EQ(plan.request, plain + " --no-standby");
     EXPECT_THAT(actions_of(plan),
                 testing::ContainsRegex("toml\n.*reload diskhbd.*start diskhb-attributes.*<clone"));
-    input.cluster.votes = vote_count{{{1, 1}, {2, 1}}, 2};
+    input.cluster.votes = control::vote_count{{{1, 1}, {2, 1}}, 2};
     EXPECT_THAT(obstacle_of(input), HasSubstr("n3 is not a member"));
 }
 
@@ -177,7 +180,7 @@ TEST(service_plan, finishes_a_switch_that_was_interrupted_before_the_reload) {
     auto input = running_with("close");
     input.running.service_rule = "stay";
     input.host.programs.erase("ocf:diskhb");
-    EXPECT_EQ(actions_of(plan_for(input)), "systemctl reload diskhbd.service\n");
+    EXPECT_EQ(actions_of(setup::plan_for(input)), "systemctl reload diskhbd.service\n");
 }
 
 TEST(service_plan, gives_a_file_without_the_key_the_value_of_the_others) {

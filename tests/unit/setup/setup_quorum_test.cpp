@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 // The times of a daemon with the planned corosync.conf, which has `token_ms` as its token.
 quorumd::timings planned_times(unsigned nodes, std::uint32_t token_ms) {
     const auto input = plain_cluster(nodes, fmt::format("    token: {}\n", token_ms));
-    const auto conf = corosync::parse_corosync_conf(plan_for(input).new_conf, "c.conf");
+    const auto conf = corosync::parse_corosync_conf(setup::plan_for(input).new_conf, "c.conf");
     const auto time_of = [&](const char* key) {
         return milliseconds(std::stoi(std::string(conf.find(key).value_or("0"))));
     };

@@ -17,9 +17,9 @@ using testing::IsEmpty;
 using testing::Not;
 
 // n1 of two nodes, with a ring and a quorum disk on /dev/q.
-plan_facts sound_node() {
+plan::plan_facts sound_node() {
     auto input = plain_cluster(2);
-    input = after(input, plan_for(input));
+    input = after(input, setup::plan_for(input));
     serve_rings(input);
     input.wish = {};
     return input;
@@ -32,8 +32,8 @@ std::string replaced(std::string text, const std::string& from, const std::strin
     return text;
 }
 
-std::string first_obstacle(const plan_facts& input) {
-    const auto plan = plan_for(input);
+std::string first_obstacle(const plan::plan_facts& input) {
+    const auto plan = setup::plan_for(input);
     return plan.obstacles.empty() ? "" : plan.obstacles.front().what();
 }
 
@@ -45,29 +45,30 @@ class renamed_cluster : public testing::Test {
         input.volumes.uuids.clear();
     }
 
-    plan_facts input = sound_node();
+    plan::plan_facts input = sound_node();
 };
 
 TEST_F(renamed_cluster, knows_its_volume_by_file_and_key) {
-    using enum seal_proof;
-    EXPECT_TRUE(is_of_former_name(input, "/dev/q", "tide", own_key));
-    EXPECT_FALSE(is_of_former_name(input, "/dev/q", "tide", other_key));
-    EXPECT_FALSE(is_of_former_name(input, "/dev/r", "tide", own_key));
+    using enum setup::seal_proof;
+    EXPECT_TRUE(setup::is_of_former_name(input, "/dev/q", "tide", own_key));
+    EXPECT_FALSE(setup::is_of_former_name(input, "/dev/q", "tide", other_key));
+    EXPECT_FALSE(setup::is_of_former_name(input, "/dev/r", "tide", own_key));
     input.config = {};
-    EXPECT_FALSE(is_of_former_name(input, "/dev/q", "tide", own_key));
+    EXPECT_FALSE(setup::is_of_former_name(input, "/dev/q", "tide", own_key));
 }
 
 TEST_F(renamed_cluster, knows_an_unsealed_volume_by_the_name_that_it_has_had) {
-    EXPECT_TRUE(is_of_former_name(input, "/dev/q", "tide", seal_proof::unsealed));
-    EXPECT_FALSE(is_of_former_name(input, "/dev/q", "stranger", seal_proof::unsealed));
+    EXPECT_TRUE(setup::is_of_former_name(input, "/dev/q", "tide", setup::seal_proof::unsealed));
+    EXPECT_FALSE(
+        setup::is_of_former_name(input, "/dev/q", "stranger", setup::seal_proof::unsealed));
     input.record.reset();
-    EXPECT_FALSE(is_of_former_name(input, "/dev/q", "tide", seal_proof::unsealed));
+    EXPECT_FALSE(setup::is_of_former_name(input, "/dev/q", "tide", setup::seal_proof::unsealed));
     input.host.served_name = "tide";
-    EXPECT_TRUE(is_of_former_name(input, "/dev/q", "tide", seal_proof::unsealed));
+    EXPECT_TRUE(setup::is_of_former_name(input, "/dev/q", "tide", setup::seal_proof::unsealed));
 }
 
 TEST_F(renamed_cluster, stops_the_daemons_of_all_nodes_formats_and_starts_them) {
-    const auto plan = plan_for(input);
+    const auto plan = setup::plan_for(input);
     EXPECT_THAT(plan.obstacles, IsEmpty());
     EXPECT_TRUE(plan.needs_all);
     EXPECT_EQ(plan.new_conf, input.conf_text);
@@ -83,7 +84,7 @@ TEST_F(renamed_cluster, stops_the_daemons_of_all_nodes_formats_and_starts_them) 
 
 TEST_F(renamed_cluster, forces_no_other_volume) {
     input.wish.volumes = {"/dev/q", "/dev/new"};
-    const auto plan = plan_for(input);
+    const auto plan = setup::plan_for(input);
     ASSERT_EQ(plan.format.size(), 2U);
     EXPECT_THAT(plan.format.back().command, Not(testing::Contains("--force")));
 }
@@ -103,7 +104,7 @@ TEST_F(renamed_cluster, needs_all_its_volumes_named) {
         parse_host_config(input.config.text.value_or("") +
                               "[[ring]]\ninterface = 'dhb1'\nlink = 2\nvolume = '/dev/r'\n",
                           input.config.path);
-    input.volumes.problems.emplace("/dev/r", renamed_error(input, "/dev/r", "tide"));
+    input.volumes.problems.emplace("/dev/r", setup::renamed_error(input, "/dev/r", "tide"));
     EXPECT_THAT(first_obstacle(input),
                 EndsWith(": diskhb setup --volume /dev/q --volume /dev/r --apply"));
 }
@@ -115,14 +116,14 @@ TEST_F(renamed_cluster, is_told_a_command_that_keeps_its_layout) {
         "[quorum]\nvolumes = ['/dev/third']\n",
         input.config.path);
     input.pacemaker.runs = true;
-    EXPECT_THAT(renamed_error(input, "/dev/s", "tide").what(),
+    EXPECT_THAT(setup::renamed_error(input, "/dev/s", "tide").what(),
                 EndsWith("diskhb setup --volume /dev/s --copy-to storage --receive /dev/c "
                          "--quorum-volume /dev/third --quorum --no-agents --apply"));
 }
 
 TEST_F(renamed_cluster, is_told_the_whole_format_command_for_a_foreign_volume) {
     const auto advice = [&](const std::string& key) {
-        return std::string(foreign_error(input, "/dev/r", "stranger", key).what());
+        return std::string(setup::foreign_error(input, "/dev/r", "stranger", key).what());
     };
     const std::string command = ": diskhb format /dev/r --cluster ebb --force --slots 16";
     EXPECT_THAT(advice(""), EndsWith(command));
@@ -144,11 +145,11 @@ class old_conf : public testing::Test {
         carried.interface = "dhb0r";
     }
 
-    plan_facts input = sound_node();
+    plan::plan_facts input = sound_node();
 };
 
 TEST_F(old_conf, loses_the_former_ring_in_a_repair) {
-    const auto plan = plan_for(input);
+    const auto plan = setup::plan_for(input);
     EXPECT_THAT(plan.obstacles, IsEmpty());
     EXPECT_TRUE(plan.needs_all);
     EXPECT_THAT(plan.new_conf, Not(HasSubstr("ring1_addr")));
@@ -157,13 +158,13 @@ TEST_F(old_conf, loses_the_former_ring_in_a_repair) {
 
 TEST_F(old_conf, is_as_before_diskhb_after_the_removal) {
     input.wish.remove = true;
-    const auto plan = plan_for(input);
+    const auto plan = setup::plan_for(input);
     EXPECT_THAT(plan.obstacles, IsEmpty());
     EXPECT_EQ(plan.new_conf, plain_cluster(2).conf_text);
 }
 
 TEST_F(old_conf, keeps_a_link_that_may_be_a_network) {
-    EXPECT_THAT(former_rings(input), ElementsAre(1));
+    EXPECT_THAT(ring::former_rings(input), ElementsAre(1));
     std::vector doubtful(6, input);
     doubtful[0].host.addresses.back().interface = "eth1";
     doubtful[1].conf.links[1].priority = 5;
@@ -172,37 +173,37 @@ TEST_F(old_conf, keeps_a_link_that_may_be_a_network) {
     doubtful[4].others.configs = {sound_node().config};
     doubtful[5].conf.links[0].configured = false;
     for (const auto& each : doubtful) {
-        EXPECT_THAT(former_rings(each), IsEmpty()) << &each - doubtful.data();
+        EXPECT_THAT(ring::former_rings(each), IsEmpty()) << &each - doubtful.data();
     }
 }
 
 TEST_F(old_conf, knows_a_network_of_the_owners_choice_from_the_record) {
     set_conf(input, replaced(input.conf_text, "10.255.77.", "10.9.1."));
     input.record.value().with = input.conf_text;
-    EXPECT_THAT(former_rings(input), ElementsAre(1));
+    EXPECT_THAT(ring::former_rings(input), ElementsAre(1));
 }
 
 TEST_F(old_conf, is_loaded_after_an_interrupted_repair) {
-    set_conf(input, plan_for(input).new_conf);
+    set_conf(input, setup::plan_for(input).new_conf);
     input.running.links = {{0, 1, 2}};
-    EXPECT_THAT(actions_of(plan_for(input)), Not(HasSubstr("corosync-cfgtool -R")));
+    EXPECT_THAT(actions_of(setup::plan_for(input)), Not(HasSubstr("corosync-cfgtool -R")));
     input.host.link_addresses[1] = "10.255.77.1";
-    EXPECT_THAT(actions_of(plan_for(input)), HasSubstr("corosync-cfgtool -R"));
+    EXPECT_THAT(actions_of(setup::plan_for(input)), HasSubstr("corosync-cfgtool -R"));
 }
 
 TEST_F(old_conf, stays_while_the_former_ring_is_all_that_joins_the_nodes) {
-    local_answers answers;
+    health::local_answers answers;
     auto& links = answers.links.emplace();
     links.local_node_id = 1;
     auto& other = links.others.emplace_back();
     other.node_id = 2;
     other.links[0].enabled = other.links[1].enabled = other.links[1].connected = true;
-    overlook_former_rings(input, answers);
+    ring::overlook_former_rings(input, answers);
     EXPECT_THAT(first_obstacle(input), HasSubstr("n1 and n2 depend on the ring"));
     input.wish.remove = true;
     EXPECT_THAT(first_obstacle(input), HasSubstr("n1 and n2 depend on the ring"));
     other.links[0].connected = true;
-    overlook_former_rings(input, answers);
+    ring::overlook_former_rings(input, answers);
     EXPECT_EQ(first_obstacle(input), "");
 }
 
@@ -210,15 +211,15 @@ TEST(successor, is_heard_although_it_does_not_write) {
     auto input = sound_node();
     input.cluster.local_node_id = 1;
     input.cluster.views[2].heard = {1};
-    EXPECT_FALSE(is_heard_without_writing(input));
+    EXPECT_FALSE(setup::is_heard_without_writing(input));
     input.running.rings.at(1).condition = health::ring_condition::starting;
-    EXPECT_TRUE(is_heard_without_writing(input));
+    EXPECT_TRUE(setup::is_heard_without_writing(input));
     input.running.rings.clear();
-    EXPECT_FALSE(is_heard_without_writing(input)) << "its daemon may only be slow to answer";
+    EXPECT_FALSE(setup::is_heard_without_writing(input)) << "its daemon may only be slow to answer";
     input.host.running_units.clear();
-    EXPECT_TRUE(is_heard_without_writing(input));
+    EXPECT_TRUE(setup::is_heard_without_writing(input));
     input.cluster.views[2].heard.clear();
-    EXPECT_FALSE(is_heard_without_writing(input));
+    EXPECT_FALSE(setup::is_heard_without_writing(input));
 }
 
 TEST(successor, is_told_what_to_stop_and_can_still_remove_diskhb) {

@@ -42,10 +42,10 @@ TEST(copy_message, fits_its_limit_whatever_the_error) {
 TEST(topic_of_datagram, finds_messages_among_ip_packets) {
     const std::byte ipv4{0x45};
     const std::byte ipv6{0x60};
-    EXPECT_FALSE(topic_of_datagram(std::span(&ipv4, 1)));
-    EXPECT_FALSE(topic_of_datagram(std::span(&ipv6, 1)));
-    EXPECT_FALSE(topic_of_datagram({}));
-    EXPECT_EQ(topic_of_datagram(bytes_of(encode(request()))), daemon_topic::copy);
+    EXPECT_FALSE(ring::topic_of_datagram(std::span(&ipv4, 1)));
+    EXPECT_FALSE(ring::topic_of_datagram(std::span(&ipv6, 1)));
+    EXPECT_FALSE(ring::topic_of_datagram({}));
+    EXPECT_EQ(ring::topic_of_datagram(bytes_of(encode(request()))), daemon_topic::copy);
 }
 
 TEST(copy_message, is_dropped_when_a_member_is_missing_or_out_of_range) {

@@ -39,8 +39,8 @@ class alarm_gate_test : public testing::Test {
     }
 
     interconnect machine{{1}};
-    alarm_gate gate;
-    alarm_gate::proof_map proofs{{2, {false, false}}};
+    status::alarm_gate gate;
+    status::alarm_gate::proof_map proofs{{2, {false, false}}};
 };
 
 TEST_F(alarm_gate_test, reports_a_death_only_as_a_new_membership) {

@@ -11,7 +11,7 @@ namespace diskhb::cli::dlm_check_test {
 namespace {
 
 using testing::HasSubstr;
-using enum drill::dlm_protocol;
+using enum control::dlm_protocol;
 
 std::string said(const dlm_facts& facts) {
     std::string text;
@@ -32,14 +32,14 @@ std::string table(const std::string& hook, const std::string& policy, const std:
 
 TEST(dlm_check, reads_the_protocol_as_dlm_controld_does) {
     for (const char* conf : {"protocol=tcp\nprotocol = sctp\n", "protocol=SCTP", "protocol=1"}) {
-        EXPECT_EQ(dlm_protocol_in(conf, ""), sctp) << conf;
+        EXPECT_EQ(status::dlm_protocol_in(conf, ""), sctp) << conf;
     }
     for (const char* conf : {"", "#protocol=sctp", "protocol=detect"}) {
-        EXPECT_EQ(dlm_protocol_in(conf, ""), tcp) << conf;
-        EXPECT_EQ(dlm_protocol_in(conf, "totem {\n  rrp_mode: none\n}"), tcp) << conf;
-        EXPECT_EQ(dlm_protocol_in(conf, "totem {\n  rrp_mode: passive\n}"), sctp) << conf;
+        EXPECT_EQ(status::dlm_protocol_in(conf, ""), tcp) << conf;
+        EXPECT_EQ(status::dlm_protocol_in(conf, "totem {\n  rrp_mode: none\n}"), tcp) << conf;
+        EXPECT_EQ(status::dlm_protocol_in(conf, "totem {\n  rrp_mode: passive\n}"), sctp) << conf;
     }
-    EXPECT_EQ(dlm_protocol_in("protocol=tcp", "rrp_mode: passive"), tcp);
+    EXPECT_EQ(status::dlm_protocol_in("protocol=tcp", "rrp_mode: passive"), tcp);
 }
 
 TEST(dlm_check, names_a_missing_module_and_an_unreadable_firewall) {
@@ -123,7 +123,7 @@ TEST(dlm_check, warns_of_a_protocol_that_changes_at_the_next_start) {
 }
 
 TEST(dlm_check, compares_the_nodes) {
-    const auto of = [](drill::dlm_protocols one, drill::dlm_protocols two) {
+    const auto of = [](control::dlm_protocols one, control::dlm_protocols two) {
         return compare_dlm({{"n1", one}, {"n2", two}});
     };
     EXPECT_EQ(of({sctp, sctp}, {sctp, unknown}).text, "DLM is set to SCTP on all nodes");

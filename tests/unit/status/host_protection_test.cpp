@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-namespace diskhb::cli::host_protection_tests {
+namespace diskhb::health::host_protection_tests {
 namespace {
 
 using testing::EndsWith;
@@ -31,7 +31,7 @@ struct listed_hosts {
     std::string reason() const {
         ring_answer answer;
         answer.status = status;
-        return judge_hosts(conf, answer).reason;
+        return status::judge_hosts(conf, answer).reason;
     }
 
     corosync::corosync_conf conf;
@@ -72,9 +72,9 @@ TEST(host_protection, blames_this_host_for_its_own_volume_and_address) {
     ring_answer answer;
     answer.status = hosts.status;
     const auto other = net::parse_ip_address("192.0.2.9").value_or(net::ip_address());
-    EXPECT_THAT(judge_hosts(hosts.conf, answer, {other}).reason,
+    EXPECT_THAT(status::judge_hosts(hosts.conf, answer, {other}).reason,
                 StartsWith("this host lacks 192.0.2.1"));
 }
 
 }  // namespace
-}  // namespace diskhb::cli::host_protection_tests
+}  // namespace diskhb::health::host_protection_tests

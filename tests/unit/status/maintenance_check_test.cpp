@@ -17,7 +17,7 @@ class maintenance_test : public testing::Test {
         facts_.daemons = {{"diskhb-quorumd", "running", ""}, {"diskhbd", "running", ""}};
         facts_.ring_links = {1};
         facts_.links.local_node_id = 7;
-        facts_.votes = vote_count{{{7, 1}, {100, 1}, {300, 1}}, 3};
+        facts_.votes = control::vote_count{{{7, 1}, {100, 1}, {300, 1}}, 3};
         facts_.votes->voters = {7};
         facts_.quorum.emplace().vote.state = "yes";
         auto& ring = facts_.ring.emplace().rings.emplace_back();
@@ -38,7 +38,7 @@ class maintenance_test : public testing::Test {
     }
     std::string refusal() const { return maintenance_refusal(facts_); }
     node_report judged(bool in_maintenance = false) const {
-        return judge(own_picture(*facts_.ring, facts_.links, ""), {in_maintenance});
+        return judge(health::own_picture(*facts_.ring, facts_.links, ""), {in_maintenance});
     }
 
     maintenance_facts facts_;

@@ -7,7 +7,7 @@
 #include "plugin/status/findings/cluster_check.hpp"
 #include "plugin/text/table.hpp"
 
-namespace diskhb::cli::protection_tests {
+namespace diskhb::status::protection_tests {
 namespace {
 
 using testing::HasSubstr;
@@ -58,11 +58,11 @@ class protection_test : public testing::Test {
         }
     }
     void set_properties(const std::string& pairs) {
-        const auto found =
-            health::check_stonith("<cib><configuration><crm_config><cluster_property_set>" + pairs +
-                                  "</cluster_property_set></crm_config></configuration></cib>");
+        const auto found = pacemaker::check_stonith(
+            "<cib><configuration><crm_config><cluster_property_set>" + pairs +
+            "</cluster_property_set></crm_config></configuration></cib>");
         picture_.notes[1].check.emplace().findings =
-            output_of(found ? std::vector{*found} : std::vector<finding>()).findings;
+            cli::output_of(found ? std::vector{*found} : std::vector<finding>()).findings;
     }
     void stop_watches() {
         std::erase_if(picture_.views, [](const auto& each) { return each.first != 1; });
@@ -80,8 +80,8 @@ class protection_test : public testing::Test {
     std::string text() { return to_text(checked().state); }
     int nagios() { return for_nagios(checked()).first; }
 
-    cluster_picture picture_;
-    vote_count votes_;
+    health::cluster_picture picture_;
+    control::vote_count votes_;
     control::quorum_daemon_status& disk_ = picture_.quorum.emplace();
 };
 
@@ -316,10 +316,10 @@ TEST_F(protection_test, ends_with_the_last_outage) {
 TEST_F(protection_test, names_a_slow_volume_and_blames_no_firewall_without_evidence) {
     cut(3, &watch::node_view::on_ring);
     EXPECT_THAT(text(), testing::AllOf(Not(HasSubstr("firewall")), Not(HasSubstr("slow"))));
-    ring_answer daemon;
+    health::ring_answer daemon;
     daemon.status.emplace().rings.emplace_back().write_latency_us_p99 = 400'000;
-    cluster_picture own;
-    add_own_sight(own, daemon, {}, {1});
+    health::cluster_picture own;
+    health::add_own_sight(own, daemon, {}, {1});
     picture_.daemon = own.daemon;
     EXPECT_THAT(first_line(), HasSubstr("the volume is slow, and has lately taken up to 400 ms"));
 }
@@ -353,7 +353,7 @@ TEST_F(protection_test, blames_no_other_node_for_its_own_network) {
 TEST_F(protection_test, sees_a_fault_between_two_other_nodes) {
     picture_.views[2].others[1].on_network = false;
     EXPECT_THAT(first_line(), StartsWith("degraded: n2 has no network to n3"));
-    EXPECT_THAT(ring_need(picture_, false), StartsWith("n2 and n3 depend on the ring"));
+    EXPECT_THAT(health::ring_need(picture_, false), StartsWith("n2 and n3 depend on the ring"));
 }
 
 TEST_F(protection_test, is_not_safe_with_a_member_without_ring) {
@@ -474,11 +474,11 @@ TEST_F(protection_test, fits_24_lines_of_80_columns_when_all_is_broken) {
     }
     for (const char* const pairs : {"", "<nvpair name='stonith-enabled' value='false'/>"}) {
         set_properties(pairs);
-        const auto shown = folded(text(), 80);
+        const auto shown = cli::folded(text(), 80);
         EXPECT_LE(std::ranges::count(shown, '\n'), 23) << shown;
         EXPECT_THAT(shown, HasSubstr("stop no node"));
     }
 }
 
 }  // namespace
-}  // namespace diskhb::cli::protection_tests
+}  // namespace diskhb::status::protection_tests

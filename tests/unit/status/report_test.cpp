@@ -47,7 +47,7 @@ TEST(secret_filter, leaves_of_the_cib_only_what_says_how_the_cluster_reacts) {
       <recipient value="https://me:tiger@host"/><alert path="/bin/mail --password=tiger"/>
     </configuration>)");
     EXPECT_EQ(clean.find("tiger"), std::string::npos) << clean;
-    const model::xml_node left(clean);
+    const pacemaker::xml_node left(clean);
     EXPECT_EQ(left.values("//@value"),
               (std::vector<std::string>{"false", "secret= (removed)", "n1"}));
     EXPECT_TRUE(left.has("nvpair[@id='a-passwd'][@name='passwd']"));
@@ -85,11 +85,11 @@ TEST(report_archive, has_the_last_outage_and_the_bytes_of_the_decisions_that_fit
     for (const auto* const name : {"/1.decisions", "/2.decisions", "/3.new"}) {
         std::ofstream(folder + name) << bytes;
     }
-    fs::resize_file(folder + "/1.decisions", decisions_bytes_max);
+    fs::resize_file(folder + "/1.decisions", status::decisions_bytes_max);
     fs::create_symlink("3.new", folder + "/3.decisions");
-    control::report_node node{"n1", "", saved_decisions(folder)};
+    control::report_node node{"n1", "", status::saved_decisions(folder)};
     fs::remove_all(folder);
-    EXPECT_TRUE(saved_decisions(folder).empty());
+    EXPECT_TRUE(status::saved_decisions(folder).empty());
     node.parts.push_back({"history.txt", "", "", "noon: a cut\n  more\n"});
     node.parts.push_back({"odd.decisions", "", "", {}, "no digits"});
     const auto member = [&](const char* name) {

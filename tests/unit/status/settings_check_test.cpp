@@ -9,7 +9,7 @@
 #include "plugin/diskhbd/node_list.hpp"
 #include "plugin/quorum/keys/quorum_config.hpp"
 
-namespace diskhb::health::settings_check_tests {
+namespace diskhb::config::settings_check_tests {
 namespace {
 
 using config::program;
@@ -48,7 +48,7 @@ quorumd::quorum_config quorum_daemon(const std::string& text) {
     return quorumd::parse_quorum_config(text, "d.toml", host());
 }
 
-config::settings settings_of(const std::string& text) {
+settings settings_of(const std::string& text) {
     return quorumd::settings_in(daemon::parse_toml(text, "d.toml"));
 }
 
@@ -58,7 +58,7 @@ std::string said(const std::string& text, program reader, const auto& running) {
     daemon::identify(status, running, {});
     status = cli::read_status<control::daemon_status>(control::as_json(status));
     std::string lines;
-    for (const auto& each : compare_with_daemon(settings_of(text), reader, status)) {
+    for (const auto& each : status::compare_with_daemon(settings_of(text), reader, status)) {
         EXPECT_EQ(each.level(), protection::full);
         lines += each.line() + "\n";
     }
@@ -66,7 +66,7 @@ std::string said(const std::string& text, program reader, const auto& running) {
 }
 
 std::string between(const std::string& theirs, const std::string& own) {
-    return compare_with_node("n2", {theirs}, {own}).value_or(finding()).line();
+    return status::compare_with_node("n2", {theirs}, {own}).value_or(finding()).line();
 }
 
 TEST(settings_check, names_what_a_reload_applies_and_what_needs_a_restart) {
@@ -150,7 +150,8 @@ TEST(seal_default, holds_for_a_quorum_disk_only_on_the_volumes_of_the_rings) {
 }
 
 TEST(settings_check, is_silent_about_what_it_cannot_know_or_what_other_checks_tell) {
-    EXPECT_TRUE(compare_with_daemon(settings_of(file("mtu = 9000")), program::diskhbd, {}).empty());
+    EXPECT_TRUE(
+        status::compare_with_daemon(settings_of(file("mtu = 9000")), program::diskhbd, {}).empty());
     EXPECT_EQ(said(file("[[ring]]\nlink = 2\nvolume = '/dev/y'\ninterface = 'dhb1'"),
                    program::diskhbd, diskhbd(file(""))),
               "");
@@ -199,4 +200,4 @@ TEST(settings_check, lets_nodes_differ_in_the_rest_and_in_keys_of_later_versions
 }
 
 }  // namespace
-}  // namespace diskhb::health::settings_check_tests
+}  // namespace diskhb::config::settings_check_tests

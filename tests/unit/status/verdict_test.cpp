@@ -72,7 +72,7 @@ struct view {
         }
         return report;
     }
-    node_report judged() const { return judge(own_picture(status(), links(), "")); }
+    node_report judged() const { return judge(health::own_picture(status(), links(), "")); }
 };
 
 constexpr peer_view well{true, true};
@@ -103,7 +103,7 @@ TEST(verdict, is_network_lost_on_the_node_that_lost_it_and_ok_on_the_others) {
 TEST(verdict, overlooks_only_what_a_drill_explains) {
     const auto drilled = [](const view& seen, std::uint32_t node_id) {
         return to_attributes(
-            judge(without_drill(own_picture(seen.status(), seen.links(), ""), node_id)));
+            judge(without_drill(health::own_picture(seen.status(), seen.links(), ""), node_id)));
     };
     const auto healthy = to_attributes(view{.peers = {well, well}}.judged());
     EXPECT_EQ(drilled({.peers = {cut, cut}}, 0), healthy);
@@ -175,7 +175,7 @@ TEST(verdict, blames_no_other_node_for_its_own_volume) {
     for (auto& peer : status.rings[0].peers) {
         peer.state = "unseen";
     }
-    const auto report = judge(own_picture(status, waiting.links(), ""));
+    const auto report = judge(health::own_picture(status, waiting.links(), ""));
     EXPECT_EQ(
         report.reason,
         "the volume is not responding on this node, so it is unknown whether n2, n3 can be heard");
@@ -193,7 +193,7 @@ TEST(verdict, knows_by_a_working_ring_that_a_node_is_not_heard) {
     for (auto& peer : lost.peers) {
         peer.state = "unseen";
     }
-    const auto picture = own_picture(status, seen.links(), "");
+    const auto picture = health::own_picture(status, seen.links(), "");
     EXPECT_EQ(picture.unseen.size(), 0U);
     EXPECT_EQ(picture.own_view().heard.size(), 1U);
 }
@@ -209,11 +209,12 @@ node_report judged_with(const view& seen, const std::vector<control::node_path_s
                         bool is_quorate) {
     auto status = seen.status();
     status.paths = {true, paths, {}};
-    return judge(own_picture(status, seen.links(), ""), {.may_be_quorate = is_quorate});
+    return judge(health::own_picture(status, seen.links(), ""), {.may_be_quorate = is_quorate});
 }
 
 // `lost`: what diskhbd has proven of nodes 2, 3 and so on.
-cluster_picture facts_with(const view& seen, const std::vector<control::loss_status>& lost) {
+health::cluster_picture facts_with(const view& seen,
+                                   const std::vector<control::loss_status>& lost) {
     auto status = seen.status();
     status.paths.emplace();
     for (const auto& each : lost) {
@@ -221,7 +222,7 @@ cluster_picture facts_with(const view& seen, const std::vector<control::loss_sta
         path.node = static_cast<std::uint32_t>(status.paths->nodes.size() + 1);
         path.lost = each;
     }
-    return own_picture(status, seen.links(), "");
+    return health::own_picture(status, seen.links(), "");
 }
 
 TEST(verdict, is_healthy_whatever_is_left_of_a_node_that_stops_dies_or_starts) {
@@ -257,7 +258,7 @@ TEST(verdict, takes_no_node_that_has_just_died_for_a_late_one) {
     const auto late_with = [&](double heard_ago_ms, double lag_ms) {
         status.rings[0].peers[0].heard_ago_ms = heard_ago_ms;
         status.rings[0].peers[0].lag_us_recent_most = 1000 * lag_ms;
-        return judge(own_picture(status, seen.links(), "")).peers_late;
+        return judge(health::own_picture(status, seen.links(), "")).peers_late;
     };
     EXPECT_EQ(late_with(600, 100), 0U);
     EXPECT_EQ(late_with(100, 100), 1U);
@@ -294,7 +295,7 @@ TEST(verdict, is_not_ok_while_the_volume_of_a_node_that_is_being_given_up_stalls
     auto status = seen.status();
     status.rings[0].peers[0].state = "unseen";
     status.paths = {false, {given_up(2)}, {}};
-    EXPECT_EQ(judge(own_picture(status, seen.links(), "")).how, verdict::network_lost);
+    EXPECT_EQ(judge(health::own_picture(status, seen.links(), "")).how, verdict::network_lost);
 }
 
 TEST(verdict, is_ok_on_the_side_that_goes_on_without_a_node) {
@@ -332,7 +333,7 @@ TEST(verdict, has_the_network_while_another_link_than_the_avoided_one_is_up) {
     status.paths = {true, {avoided(2)}, {}};
     auto links = seen.links();
     links.others[0].links[2] = enabled_link(true);
-    const auto facts = own_picture(status, links, "");
+    const auto facts = health::own_picture(status, links, "");
     const auto output = output_of(judge(facts), facts);
     EXPECT_EQ(output.verdict, "ok");
     EXPECT_EQ(output.reason, "the ring makes up for link 0 to n2: it loses 9 %");
@@ -360,18 +361,19 @@ TEST(verdict, treats_a_node_as_late_if_it_is_late_on_all_rings) {
         second.interface = "dhb1";
         second.link = 2;
         status.rings.push_back(second);
-        EXPECT_EQ(judge(own_picture(status, view{.peers = {well}}.links(), "")).peers_late, 0U);
-        EXPECT_EQ(
-            judge(own_picture(status, view{.peers = {well}}.links(), is_first ? "dhb0" : "dhb1"))
-                .peers_late,
-            1U);
+        EXPECT_EQ(judge(health::own_picture(status, view{.peers = {well}}.links(), "")).peers_late,
+                  0U);
+        EXPECT_EQ(judge(health::own_picture(status, view{.peers = {well}}.links(),
+                                            is_first ? "dhb0" : "dhb1"))
+                      .peers_late,
+                  1U);
     }
 }
 
 TEST(verdict, judges_only_the_network_without_the_daemon) {
     const view present{.peers = {well}};
-    cluster_picture facts;
-    add_own_sight(facts, {std::nullopt, "diskhbd is not responding"}, present.links(), {1});
+    health::cluster_picture facts;
+    health::add_own_sight(facts, {std::nullopt, "diskhbd is not responding"}, present.links(), {1});
     const auto report = judge(facts);
     EXPECT_EQ(report.how, verdict::storage_lost);
     EXPECT_EQ(report.reason, "this node has no spare link: diskhbd is not responding");
@@ -385,14 +387,14 @@ TEST(verdict, does_not_mistake_another_ring_for_the_network) {
     status.rings.push_back(second);
     auto links = view{.peers = {cut}}.links();
     links.others[0].links[2] = enabled_link(true);
-    EXPECT_EQ(judge(own_picture(status, links, "dhb0")).how, verdict::network_lost);
-    EXPECT_EQ(judge(own_picture(status, links, "")).how, verdict::network_lost);
+    EXPECT_EQ(judge(health::own_picture(status, links, "dhb0")).how, verdict::network_lost);
+    EXPECT_EQ(judge(health::own_picture(status, links, "")).how, verdict::network_lost);
 }
 
 TEST(verdict, refuses_an_unknown_ring) {
     const view present{.peers = {well}};
     try {
-        (void)own_picture(present.status(), present.links(), "dhb9");
+        (void)health::own_picture(present.status(), present.links(), "dhb9");
         FAIL();
     } catch (const setup_error& error) {
         EXPECT_EQ(error.exit_code(), exit_usage);
@@ -490,10 +492,10 @@ std::string first_error(const setup_check_facts& input) {
 
 std::string setup_check_text(const std::vector<finding>& found) { return findings_text(found, ""); }
 
-cluster_check judged_whole(const setup_check_facts& input) {
+status::cluster_check judged_whole(const setup_check_facts& input) {
     auto picture = picture_of(input);
     picture.notes[1].check = check_node(input);
-    return judge_all(picture, false);
+    return status::judge_all(picture, false);
 }
 
 TEST(one_judgement, misses_no_link_of_a_second_ring) {
@@ -550,10 +552,10 @@ TEST(one_judgement, status_check_nagios_and_verdict_agree_on_generated_facts) {
         const bool would_return =
             input.refusals.empty() && input.unseen.empty() && input.gaps.all.empty();
 
-        const auto now = judge_cluster(picture_of(input));
+        const auto now = status::judge_cluster(picture_of(input));
         const auto check = judged_whole(input);
         const auto level = check.state.level;
-        const auto report = judge(own_picture(*input.status, *input.links, ""));
+        const auto report = judge(health::own_picture(*input.status, *input.links, ""));
         // A node that is down is no fault of this one.
         ASSERT_EQ(now.level == protection::full, !report.is_degraded() && !is_one_down)
             << now.reason;
@@ -561,7 +563,7 @@ TEST(one_judgement, status_check_nagios_and_verdict_agree_on_generated_facts) {
         ASSERT_EQ(level == protection::full, now.level == protection::full && would_return);
         ASSERT_LE(level, now.level);
         ASSERT_EQ(output_of(check).safe, level == protection::full);
-        const int code = for_nagios(check).first;
+        const int code = status::for_nagios(check).first;
         ASSERT_EQ(code == 0, level == protection::full);
         ASSERT_EQ(code == 3, level == protection::unknown);
         ASSERT_TRUE(code == 2 || level != protection::none);
@@ -575,7 +577,7 @@ TEST(one_judgement, blames_the_storage_by_the_state_of_the_ring_not_by_its_words
         auto input = good_setup();
         input.status->rings[0].state = state;
         input.status->rings[0].error = error;
-        return judge_cluster(picture_of(input)).reason;
+        return status::judge_cluster(picture_of(input)).reason;
     };
     EXPECT_TRUE(reason_with("refused", "Copy the key.").ends_with("is refused: Copy the key."));
     EXPECT_TRUE(reason_with("refused", "copy the key").ends_with("is refused: copy the key"));
@@ -588,7 +590,7 @@ TEST(one_judgement, blames_no_storage_of_a_node_that_is_too_old_to_say) {
     input.status->rings[0].error = "Copy the key.";
     auto picture = picture_of(input);
     picture.notes.at(1) = {};
-    EXPECT_TRUE(judge_cluster(picture).reason.ends_with("is refused: Copy the key."));
+    EXPECT_TRUE(status::judge_cluster(picture).reason.ends_with("is refused: Copy the key."));
 }
 
 TEST(one_judgement, a_volume_behind_the_network_protects_nothing) {
@@ -709,7 +711,7 @@ TEST(setup_check, reports_unsafe_settings) {
 TEST(setup_check, compares_the_path_failover_time_with_the_link_timeout) {
     // Link 1 of good_conf() tolerates 3 s of silence: its ping timeout of 4 s less its ping
     // interval of 1 s.
-    const auto says = [](std::vector<path_silence> paths) {
+    const auto says = [](std::vector<volume::path_silence> paths) {
         auto input = good_setup();
         input.paths = {{"/dev/x", 1, std::move(paths)}};
         const auto diagnostics = check_setup(input);
@@ -717,7 +719,7 @@ TEST(setup_check, compares_the_path_failover_time_with_the_link_timeout) {
                            diagnostics.front().text);
     };
     EXPECT_EQ(says({}).find("note: /dev/x: path timeouts were not checked"), 0U) << says({});
-    path_silence path;
+    volume::path_silence path;
     path.transport = "iSCSI";
     path.made_of = "5 + 5 + 3";
     path.longest_ms = 13000;
@@ -735,7 +737,7 @@ TEST(setup_check, compares_the_path_failover_time_with_the_link_timeout) {
 TEST(setup_check, names_the_login_at_boot_only_for_iscsi) {
     const auto names_it = [](const char* transport) {
         auto input = good_setup();
-        input.paths = {{"/dev/x", 1, {path_silence{}}}};
+        input.paths = {{"/dev/x", 1, {volume::path_silence{}}}};
         input.paths[0].paths[0].transport = transport;
         return std::ranges::any_of(check_setup(input), [](const finding& each) {
             return each.text.find("node.startup") != std::string::npos;
@@ -746,7 +748,7 @@ TEST(setup_check, names_the_login_at_boot_only_for_iscsi) {
 }
 
 TEST(setup_check, lists_network_dependencies_besides_corosync) {
-    const network_target path{"iSCSI", "192.0.2.9", answer::yes};
+    const status::network_target path{"iSCSI", "192.0.2.9", answer::yes};
     auto input = good_setup();
     input.users.volumes = {{"/dev/x", {path, path}}};
     EXPECT_NE(first_error(input).find(

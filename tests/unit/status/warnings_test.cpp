@@ -3,7 +3,7 @@
 
 #include <gmock/gmock.h>
 
-namespace diskhb::health::warnings_tests {
+namespace diskhb::pacemaker::warnings_tests {
 namespace {
 
 corosync::corosync_conf pair_with(const std::string& quorum) {
@@ -16,17 +16,17 @@ corosync::corosync_conf pair_with(const std::string& quorum) {
 
 TEST(fence_race_warning, is_for_two_nodes_that_both_keep_quorum_when_the_ring_closes) {
     const auto conf = pair_with("two_node: 1");
-    ringd::path_rules rules;
-    for (const auto rule : {ringd::service_rule::unset, ringd::service_rule::close}) {
+    config::path_rules rules;
+    for (const auto rule : {config::service_rule::unset, config::service_rule::close}) {
         rules.services = rule;
         EXPECT_EQ(fence_race_warning(conf, rules, "").value_or(finding()).level(),
                   protection::full);
     }
     EXPECT_FALSE(fence_race_warning(pair_with(""), rules, ""));
-    rules.arbiter = ringd::quorum_arbiter::qdevice;
+    rules.arbiter = config::quorum_arbiter::qdevice;
     EXPECT_FALSE(fence_race_warning(conf, rules, ""));
     rules = {};
-    rules.services = ringd::service_rule::stay;
+    rules.services = config::service_rule::stay;
     EXPECT_FALSE(fence_race_warning(conf, rules, ""));
 }
 
@@ -52,4 +52,4 @@ TEST(pair_warning, is_for_two_nodes_that_need_each_other) {
 }
 
 }  // namespace
-}  // namespace diskhb::health::warnings_tests
+}  // namespace diskhb::pacemaker::warnings_tests

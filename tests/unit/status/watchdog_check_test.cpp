@@ -13,7 +13,7 @@ namespace {
 using testing::HasSubstr;
 using testing::Not;
 
-plan_facts proxmox(const std::string& totem) {
+plan::plan_facts proxmox(const std::string& totem) {
     auto input = plain_cluster(3, "config_version: 1\n" + totem);
     input.wish.with_quorum = false;
     input.master = input.conf;
@@ -23,7 +23,7 @@ plan_facts proxmox(const std::string& totem) {
 setup_check_facts running(unsigned token_ms) {
     const auto before = proxmox(fmt::format("token: {}\n", token_ms));
     setup_check_facts input;
-    input.conf = after(before, plan_for(before)).conf;
+    input.conf = after(before, setup::plan_for(before)).conf;
     input.has_master = true;
     input.status.emplace().paths.emplace().services.emplace().has_ha_guests = true;
     return input;
@@ -89,13 +89,13 @@ TEST(watchdog_check, stops_a_set_up_that_would_raise_the_token_that_far) {
     auto input = proxmox("");
     input.volumes.is_slow = true;
     input.volumes.measured = {100'000, 1'000'000};
-    EXPECT_THAT(plan_for(input).obstacles.at(0).what(), Not(HasSubstr("watchdog")));
+    EXPECT_THAT(setup::plan_for(input).obstacles.at(0).what(), Not(HasSubstr("watchdog")));
     input.volumes.measured = {100'000, 6'000'000};
-    EXPECT_THAT(plan_for(input).obstacles.at(0).what(), HasSubstr("watchdog"));
+    EXPECT_THAT(setup::plan_for(input).obstacles.at(0).what(), HasSubstr("watchdog"));
     input.master.reset();
-    EXPECT_THAT(plan_for(input).obstacles.at(0).what(), Not(HasSubstr("watchdog")));
+    EXPECT_THAT(setup::plan_for(input).obstacles.at(0).what(), Not(HasSubstr("watchdog")));
 
-    const auto plan = plan_for(proxmox("token: 32000\n"));
+    const auto plan = setup::plan_for(proxmox("token: 32000\n"));
     EXPECT_TRUE(plan.obstacles.empty()) << "a repair must work";
     EXPECT_THAT(plan.notes, testing::Contains(HasSubstr("watchdog")));
 }

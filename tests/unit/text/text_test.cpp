@@ -97,9 +97,10 @@ TEST(time_text, is_rfc_3339_in_utc) {
 }
 
 TEST(block_state_text, names_errors_of_blocks_and_of_devices) {
-    EXPECT_EQ(block_state_text({}), "ok");
-    EXPECT_EQ(block_state_text(errc::torn), "torn");
-    EXPECT_EQ(block_state_text({EIO, boost::system::system_category()}), "Input/output error");
+    EXPECT_EQ(volume::block_state_text({}), "ok");
+    EXPECT_EQ(volume::block_state_text(errc::torn), "torn");
+    EXPECT_EQ(volume::block_state_text({EIO, boost::system::system_category()}),
+              "Input/output error");
 }
 
 TEST(volume_error, gives_each_kind_of_failure_its_exit_code) {

@@ -9,7 +9,7 @@
 #include "plugin/net/udp_packet.hpp"
 #include "plugin/traffic/merged_datagram.hpp"
 
-namespace diskhb::ringd::packet_sender_tests {
+namespace diskhb::traffic::packet_sender_tests {
 
 using bytes = std::vector<std::byte>;
 using testing::ElementsAre;
@@ -63,7 +63,7 @@ TEST_F(packet_sender_test, keeps_segments_merged_so_that_the_receiver_has_the_sa
 }
 
 TEST_F(packet_sender_test, waits_for_a_third_node_that_has_fallen_behind) {
-    others = {route_window::unread_most, 8 << 20};
+    others = {ringd::route_window::unread_most, 8 << 20};
     send(tcp_v6(500));
     EXPECT_EQ(last, packet_sender::outcome::unread);
     EXPECT_THAT(sent, SizeIs(0));
@@ -93,7 +93,7 @@ TEST_F(packet_sender_test, counts_the_size_against_the_window) {
     for (int count = 0; count < 100; ++count) {
         send(tcp_v6(48'000));
     }
-    EXPECT_THAT(sent, SizeIs(route_window::unread_most / 32));
+    EXPECT_THAT(sent, SizeIs(ringd::route_window::unread_most / 32));
     EXPECT_EQ(last, packet_sender::outcome::unread);
 }
 
@@ -106,4 +106,4 @@ TEST(merged_packets, must_be_tcp_with_data_and_segments_of_a_real_size) {
     EXPECT_FALSE(net::offloads_for(packet, segment_bytes, 0));
 }
 
-}  // namespace diskhb::ringd::packet_sender_tests
+}  // namespace diskhb::traffic::packet_sender_tests

@@ -48,7 +48,7 @@ class device_on_sysfs : public testing::Test {
         fs::create_directory_symlink(root_ / "sys/devices" / lower,
                                      slaves / fs::path(lower).filename());
     }
-    device_report identify(unsigned minor_number) {
+    volume::device_report identify(unsigned minor_number) {
         const auto node = root_ / fmt_number("node-", minor_number);
         if (!fs::exists(node)) {
             can_make_nodes_ =
@@ -122,8 +122,8 @@ TEST_F(device_on_sysfs, distinguishes_logical_volumes_and_partitions_of_one_disk
 class partitions_on_sysfs : public device_on_sysfs {
   protected:
     struct both_ways {
-        local_identity direct;
-        local_identity multipath;
+        volume::local_identity direct;
+        volume::local_identity multipath;
     };
     void SetUp() override {
         add_disk("sda", "6000c29a");

@@ -9,7 +9,7 @@
 #include <filesystem>
 #include <fstream>
 
-namespace diskhb::cli::path_silence_tests {
+namespace diskhb::volume::path_silence_tests {
 namespace {
 
 namespace fs = std::filesystem;
@@ -63,7 +63,7 @@ class path_silence_of : public testing::Test {
         put(folder + "/ctrl_loss_tmo", "600");
         link("devices/virtual/nvme-subsystem/nvme-subsys0/" + name, folder);
     }
-    std::vector<path_silence> look() const { return path_silences("253:0", root_); }
+    std::vector<path_silence> look() const { return cli::path_silences("253:0", root_); }
 
     fs::path root_;
 };
@@ -129,10 +129,10 @@ TEST_F(path_silence_of, nvme_is_read_from_all_controllers_of_the_subsystem) {
 TEST_F(path_silence_of, a_local_disk_has_no_paths) {
     link("dev/block/253:0", "devices/pci0000:00/0000:00:05.0/virtio2/block/vda");
     EXPECT_THAT(look(), testing::IsEmpty());
-    EXPECT_THAT(path_silences("8:99", root_), testing::IsEmpty());
-    EXPECT_THAT(path_silences(device_number("/dev/null"), root_), testing::IsEmpty());
+    EXPECT_THAT(cli::path_silences("8:99", root_), testing::IsEmpty());
+    EXPECT_THAT(cli::path_silences(cli::device_number("/dev/null"), root_), testing::IsEmpty());
     EXPECT_EQ(worst_of({}), nullptr);
 }
 
 }  // namespace
-}  // namespace diskhb::cli::path_silence_tests
+}  // namespace diskhb::volume::path_silence_tests

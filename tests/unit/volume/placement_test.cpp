@@ -121,7 +121,7 @@ TEST_F(volume_place, limits_the_iops_of_a_cloud_disk) {
     const auto is_limited = [this](const std::string& path) {
         auto input = cli::plain_cluster(2);
         input.volumes.placements["/dev/q"] = place(path);
-        return cli::plan_for(input).new_config.find("max_iops = 500") != std::string::npos;
+        return setup::plan_for(input).new_config.find("max_iops = 500") != std::string::npos;
     };
     add("nvme1n1", "device/model", "Amazon Elastic Block Store   ");
     add("sde", "device/model", "Virtual Disk    ");
@@ -230,8 +230,8 @@ TEST(placement_plan, formats_no_volume_in_an_unsafe_place) {
     auto input = cli::plain_cluster(2);
     input.volumes.uuids.clear();
     input.volumes.placements["/dev/q"] = among_guests();
-    rule_out_unsafe(input.volumes);
-    const auto plan = cli::plan_for(input);
+    setup::rule_out_unsafe(input.volumes);
+    const auto plan = setup::plan_for(input);
     EXPECT_THAT(plan.format, IsEmpty());
     ASSERT_THAT(plan.obstacles, Not(IsEmpty()));
     EXPECT_EQ(plan.obstacles.front().exit_code(), exit_volume);
@@ -242,7 +242,7 @@ std::string quorum_refusal(unsigned nodes, const std::string& mode, const placem
     auto input = cli::plain_cluster(nodes);
     input.wish.quorum_mode = mode;
     input.volumes.placements["/dev/q"] = place;
-    const auto obstacles = cli::plan_for(input).obstacles;
+    const auto obstacles = setup::plan_for(input).obstacles;
     return obstacles.empty() ? "" : obstacles.front().what();
 }
 
@@ -267,10 +267,10 @@ TEST(placement_plan, only_warns_of_a_volume_that_is_formatted) {
     input.volumes.uuids["/dev/q"] = "1";
     input.volumes.placements["/dev/q"] = input.volumes.placements["/dev/renamed"] = among_guests();
     input.volumes.former = {"/dev/renamed"};
-    rule_out_unsafe(input.volumes);
+    setup::rule_out_unsafe(input.volumes);
     EXPECT_THAT(input.volumes.problems, IsEmpty());
     input.volumes.former.clear();
-    const auto plan = cli::plan_for(input);
+    const auto plan = setup::plan_for(input);
     EXPECT_THAT(plan.obstacles, IsEmpty());
     EXPECT_THAT(plan.notes, Contains(HasSubstr("/dev/q: shares the volume group san")));
     EXPECT_THAT(plan.notes, Contains(HasSubstr("/dev/q: fence_scsi reserves its LUN")));

@@ -6,23 +6,24 @@
 #include "plugin/health/relayed_ports.hpp"
 #include "plugin/text/text.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::traffic {
 
 std::string relay_lines(const control::ring_daemon_status& status) {
     if (!status.relay) {
         return {};
     }
     const auto& relay = *status.relay;
-    auto text =
-        fmt::format("\n{}: {:.1f} MB sent, {:.1f} MB received, {} packets dropped\n",
-                    in_colour(colour::bold, "relay"), static_cast<double>(relay.bytes_sent) / 1e6,
-                    static_cast<double>(relay.bytes_received) / 1e6, relay.packets_dropped);
+    auto text = fmt::format("\n{}: {:.1f} MB sent, {:.1f} MB received, {} packets dropped\n",
+                            cli::in_colour(cli::colour::bold, "relay"),
+                            static_cast<double>(relay.bytes_sent) / 1e6,
+                            static_cast<double>(relay.bytes_received) / 1e6, relay.packets_dropped);
     for (const auto& port : relay.ports) {
-        text += fmt::format("  {} on {}: {}\n", relay_text(port), port.interface,
+        text += fmt::format("  {} on {}: {}\n", health::relay_text(port), port.interface,
                             fmt::join(port.addresses, ", "));
         if (!port.shortfall.empty()) {
-            text +=
-                "  " + in_colour(colour::bad, "it cannot keep services: " + port.shortfall) + "\n";
+            text += "  " +
+                    cli::in_colour(cli::colour::bad, "it cannot keep services: " + port.shortfall) +
+                    "\n";
         }
     }
     for (const auto& each : relay.interfaces) {
@@ -30,12 +31,12 @@ std::string relay_lines(const control::ring_daemon_status& status) {
                              : fmt::format("  does not cover {}: {}\n", each.name, each.reason);
     }
     for (const auto& problem : relay.problems) {
-        text += "  " + in_colour(colour::bad, problem) + "\n";
+        text += "  " + cli::in_colour(cli::colour::bad, problem) + "\n";
     }
     return text;
 }
 
-void add_relay_metrics(const sampler& out, const control::ring_daemon_status& status) {
+void add_relay_metrics(const text::sampler& out, const control::ring_daemon_status& status) {
     if (!status.relay) {
         return;
     }
@@ -67,4 +68,4 @@ void add_relay_metrics(const sampler& out, const control::ring_daemon_status& st
               relay.packets_dropped);
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::traffic

@@ -4,9 +4,9 @@
 
 #include "plugin/text/metric_sampler.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::traffic {
 
 std::string relay_lines(const control::ring_daemon_status& status);
-void add_relay_metrics(const sampler& out, const control::ring_daemon_status& status);
+void add_relay_metrics(const text::sampler& out, const control::ring_daemon_status& status);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::traffic

@@ -9,15 +9,15 @@
 #include "plugin/corosync/link_states.hpp"
 #include "plugin/traffic/relay/findings/relay_check.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::traffic {
 
 // `volumes`: those of rings that `config` lacks yet.
-std::vector<relay_interface> survey_relay(const host_config& config,
-                                          const corosync::link_report& links,
-                                          std::vector<std::string> volumes);
+std::vector<health::relay_interface> survey_relay(const cli::host_config& config,
+                                                  const corosync::link_report& links,
+                                                  std::vector<std::string> volumes);
 
 // For `diskhb check`. Adds nothing unless the relay is on.
-void check_relay(const host_config& config, const corosync::link_report& links,
+void check_relay(const cli::host_config& config, const corosync::link_report& links,
                  std::vector<finding>& found);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::traffic

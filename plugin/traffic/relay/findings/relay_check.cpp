@@ -4,10 +4,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace diskhb::cli {
+namespace diskhb::traffic {
 
 // Only diskhbd learns which subnets the other nodes have.
-std::string relay_coverage(const std::vector<relay_interface>& interfaces) {
+std::string relay_coverage(const std::vector<health::relay_interface>& interfaces) {
     std::vector<std::string> covered;
     std::string others;
     for (const auto& each : interfaces) {
@@ -24,4 +24,4 @@ std::string relay_coverage(const std::vector<relay_interface>& interfaces) {
                        fmt::join(covered, ", "), others);
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::traffic

@@ -7,9 +7,9 @@
 
 #include "plugin/health/host_facts.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::traffic {
 
 // Such as "covers eth0, if another node is in the same subnet; not eth1, since ...".
-std::string relay_coverage(const std::vector<relay_interface>& interfaces);
+std::string relay_coverage(const std::vector<health::relay_interface>& interfaces);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::traffic

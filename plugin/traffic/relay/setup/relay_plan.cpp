@@ -7,7 +7,7 @@
 
 #include "plugin/traffic/relay/facts/relay_survey.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::traffic {
 namespace {
 
 constexpr const char* relay_rights = R"(# For relay = true in diskhb.toml(5).
@@ -19,14 +19,14 @@ SystemCallFilter=bpf
 
 }  // namespace
 
-void survey_for_relay(plan_facts& input, const corosync::link_report& links) {
+void survey_for_relay(plan::plan_facts& input, const corosync::link_report& links) {
     if (!input.wish.remove && input.wish.relay.value_or(input.config.has_relay()) &&
         input.host.relay.empty()) {
         input.host.relay = survey_relay(input.config, links, input.wish.volumes);
     }
 }
 
-void describe_relay(const plan_facts& input, setup_plan& plan) {
+void describe_relay(const plan::plan_facts& input, plan::setup_plan& plan) {
     if (!input.config.has_relay()) {
         plan.price.push_back(fmt::format(
             "If a NIC fails, a neighbour answers ARP for its addresses, and its clients' traffic "
@@ -38,8 +38,9 @@ void describe_relay(const plan_facts& input, setup_plan& plan) {
     }
 }
 
-std::vector<setup_action> relay_drop_in_actions(const plan_facts& input, bool is_wanted) {
-    const setup_action reload{{"systemctl", "daemon-reload"}};
+std::vector<plan::setup_action> relay_drop_in_actions(const plan::plan_facts& input,
+                                                      bool is_wanted) {
+    const plan::setup_action reload{{"systemctl", "daemon-reload"}};
     // Also after a run that was interrupted before the reload.
     if (is_wanted && !(input.host.has_relay_drop_in && input.running.has_relay)) {
         return {{.command = {}, .file = relay_drop_in, .content = relay_rights}, reload};
@@ -51,4 +52,4 @@ std::vector<setup_action> relay_drop_in_actions(const plan_facts& input, bool is
     return {};
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::traffic

@@ -51,7 +51,7 @@ void add_node(const daemon_surroundings& around, unsigned node, moment& now) {
         now.unlinked[node] |= if_so(!is_linked, other);
     }
     if (daemon != nullptr) {
-        const ringd::path_decision& decision = daemon->outcome().decision;
+        const paths::path_decision& decision = daemon->outcome().decision;
         for (const auto& [node_id, choice] : decision.peers) {
             now.shut_out[node] |= if_so(!decision.passes_corosync_to(node_id), node_id - 1);
         }

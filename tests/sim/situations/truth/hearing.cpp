@@ -17,7 +17,7 @@ namespace {
 // They fall into step with no timer of a line.
 constexpr time status_interval = 3700ms;
 constexpr time history_interval = 11300ms;
-constexpr watch::record_span all_time{1'000'000'000};
+constexpr history::record_span all_time{1'000'000'000};
 
 std::string text_of(const history::topic& told) {
     using boost::describe::enum_to_string;
@@ -87,7 +87,7 @@ class examiner {
 
   private:
     std::vector<control::node_record> records(node_set nodes,
-                                              const watch::record_span& span) const {
+                                              const history::record_span& span) const {
         std::vector<control::node_record> all;
         for (; nodes != 0; nodes &= nodes - 1) {
             all.push_back(recorders_[lowest(nodes)].record(span, now_));

@@ -11,7 +11,7 @@ namespace {
 constexpr time heard_within = 1s;
 constexpr time repeats_actions = 2s;
 
-ringd::clock_reading clocks_at(time now) { return {now - long_ago, unix_ms_of(now)}; }
+paths::clock_reading clocks_at(time now) { return {now - long_ago, unix_ms_of(now)}; }
 
 }  // namespace
 
@@ -52,9 +52,9 @@ void recorder::step(const daemon_surroundings& around, std::span<const recorder>
     }
 }
 
-control::node_record recorder::record(const watch::record_span& span, time now) const {
+control::node_record recorder::record(const history::record_span& span, time now) const {
     return {node_ + 1, unix_ms_of(now),
-            watch::episodes_in(span, book_.episodes(), unix_ms_of(now))};
+            history::episodes_in(span, book_.episodes(), unix_ms_of(now))};
 }
 
 void recorder::follow_power(const daemon_surroundings& around) {
@@ -74,7 +74,7 @@ void recorder::follow_power(const daemon_surroundings& around) {
     relayed_ = 0;
     // What the node has left on its disk.
     auto saved = book_.record();
-    book_ = watch::episode_book({std::to_string(at.now.count()), 0});
+    book_ = history::episode_book({std::to_string(at.now.count()), 0});
     book_.restore(std::move(saved), unix_ms_of(at.now));
 }
 
@@ -102,14 +102,14 @@ void recorder::follow_fencer(const daemon_surroundings& around, std::span<const 
     if (!is_fresh && own.fencings.is_at_rest(unix_ms_of(at.now))) {
         return;
     }
-    rules::pacemaker_facts facts{node_ + 1};
+    diskhb::pacemaker::pacemaker_facts facts{node_ + 1};
     for (unsigned node = 0; node < at.the.nodes; ++node) {
         facts.names[node + 1] = name_of(node);
         if (has(members, node)) {
             facts.members.insert(node + 1);
         }
     }
-    rules::action_episodes::history events;
+    diskhb::pacemaker::action_episodes::history events;
     for (std::size_t index = at.fencings.size(); index-- != 0;) {
         const fencing& each = at.fencings[index];
         const bool is_done = own.results.contains(index);
@@ -131,7 +131,7 @@ void recorder::follow_fencer(const daemon_surroundings& around, std::span<const 
 }
 
 void recorder::follow_services(const daemon_surroundings& around) {
-    using enum rules::last_action::kind;
+    using enum diskhb::pacemaker::last_action::kind;
     const auto& services = around.at.the.services;
     auto& actions = pacemaker_->actions;
     actions.resize(services.size());
@@ -193,9 +193,9 @@ std::vector<control::relayed_port_status> recorder::relayed_ports(const simulate
     std::vector<control::relayed_port_status> ports;
     relayed_ = 0;
     for (const auto& [name, port] : own.relay_.covered()) {
-        const ringd::network_facts* const facts = own.seen_.network(name);
+        const sensor::network_facts* const facts = own.seen_.network(name);
         if (facts != nullptr && !port.confirmed.empty()) {
-            const bool matters = ringd::has_clients(*facts, own.seen_.own->use);
+            const bool matters = sensor::has_clients(*facts, own.seen_.own->use);
             ports.push_back(
                 {node_ + 1,
                  "",
@@ -203,12 +203,12 @@ std::vector<control::relayed_port_status> recorder::relayed_ports(const simulate
                  "",
                  name,
                  {},
-                 ringd::is_proven(facts->relay),
-                 matters && facts->relay != ringd::relay_state::complete ? "it falls short" : ""});
+                 is_proven(facts->relay),
+                 matters && facts->relay != sensor::relay_state::complete ? "it falls short" : ""});
         }
     }
     for (const auto& [network, port] : own.lent_) {
-        const ringd::network_facts* const facts = own.seen_.network(port.index);
+        const sensor::network_facts* const facts = own.seen_.network(port.index);
         for (const auto& [node_id, addresses] : port.claims.claimed(own.now())) {
             const simulated_daemon* const other = own.around_.daemons[node_id - 1].get();
             const auto* const there = other == nullptr ? nullptr : other->seen_.network(port.index);
@@ -219,7 +219,7 @@ std::vector<control::relayed_port_status> recorder::relayed_ports(const simulate
                              "",
                              facts->link.name,
                              {},
-                             there != nullptr && ringd::is_proven(there->relay)});
+                             there != nullptr && is_proven(there->relay)});
         }
     }
     return ports;
@@ -227,19 +227,19 @@ std::vector<control::relayed_port_status> recorder::relayed_ports(const simulate
 
 void recorder::find(const daemon_surroundings& around, std::span<const recorder> all) {
     const simulated_daemon& own = *around.daemons[node_];
-    const ringd::path_config& config = own.paths_.config();
-    ringd::episode_input facts{.rules = config.rules,
+    const config::path_config& config = own.paths_.config();
+    paths::episode_input facts{.rules = config.rules,
                                .paths = own.outcome().input,
                                .decision = own.outcome().decision,
                                .findings = own.seen_.peers->addresses,
                                .networks = own.seen_.own->networks,
                                .members = own.paths_.corosync().members,
-                               .patience = ringd::in_ms(ringd::loss_report::patience_of(config))};
+                               .patience = paths::in_ms(paths::loss_report::patience_of(config))};
     read_ring(own, all);
-    ringd::add_ring(diskhbd_->ring, facts);
+    paths::add_ring(diskhbd_->ring, facts);
     for (auto& [node_id, sight] : facts.rings) {
         sight.has_link =
-            (ringd::links_up(own.paths_.corosync(), node_id) & own.paths_.ring_links()) != 0;
+            (paths::links_up(own.paths_.corosync(), node_id) & own.paths_.ring_links()) != 0;
     }
     facts.relayed = relayed_ports(own);
     for (const auto& [address, state] : own.peers_.paths()) {
@@ -247,7 +247,7 @@ void recorder::find(const daemon_surroundings& around, std::span<const recorder>
             facts.carried.insert(address);
         }
     }
-    const ringd::clock_reading now = clocks_at(around.at.now);
+    const paths::clock_reading now = clocks_at(around.at.now);
     diskhbd_->list.step(diskhbd_->finder.step(facts, now.steady), now);
 }
 

@@ -24,25 +24,25 @@ class recorder {
     // Call after each tick. `all` has the recorder of each node.
     void step(const daemon_surroundings& around, std::span<const recorder> all);
 
-    control::node_record record(const watch::record_span& span, time now) const;
+    control::node_record record(const history::record_span& span, time now) const;
     // The nodes for which this one answers on the network.
     node_set relayed() const { return relayed_; }
 
   private:
     struct diskhbd {
         std::uint64_t incarnation = 0;
-        ringd::episode_list list{std::to_string(incarnation)};
-        ringd::episode_finder finder{};
+        paths::episode_list list{std::to_string(incarnation)};
+        paths::episode_finder finder{};
         statistics ring{};
         time read_at{0};           // the volume
         std::string generation{};  // that the watch has
     };
     struct pacemaker {
-        rules::action_episodes fencings;
-        rules::stop_episodes stops{};
+        diskhb::pacemaker::action_episodes fencings;
+        diskhb::pacemaker::stop_episodes stops{};
         // Of stage::fencings, those whose request and whose result its fencer knows.
         std::set<std::size_t> requests{}, results{};
-        std::vector<rules::last_action> actions{};
+        std::vector<diskhb::pacemaker::last_action> actions{};
         std::vector<control::episode> sent{};
     };
 
@@ -57,7 +57,7 @@ class recorder {
     unsigned node_;
     std::optional<diskhbd> diskhbd_;
     std::optional<pacemaker> pacemaker_;
-    watch::episode_book book_{{"first", 0}};
+    history::episode_book book_{{"first", 0}};
     bool is_off_ = false;
     bool has_said_farewell_ = false;  // on the volume
     node_set relayed_ = 0;

@@ -7,11 +7,11 @@
 
 #include "plugin/paths/episode/ring_sights.hpp"
 
-namespace diskhb::ringd::episode_finder_tests {
+namespace diskhb::paths::episode_finder_tests {
 namespace {
 
 using namespace std::chrono_literals;
-using rules::network_state;
+using notes::network_state;
 using testing::ElementsAre;
 using testing::IsEmpty;
 using testing::SizeIs;
@@ -24,7 +24,7 @@ class episode_finder_test : public testing::Test {
         paths.votes = {.needed = 2, .is_quorate = true};
         decision.view.emplace();
         for (const std::uint32_t other : {1U, 3U}) {
-            network_facts& nic = networks.emplace_back();
+            sensor::network_facts& nic = networks.emplace_back();
             nic.link.index = static_cast<int>(other);
             nic.link.name = "to" + std::to_string(other);
             nic.cluster_link = 0;
@@ -32,8 +32,9 @@ class episode_finder_test : public testing::Test {
             nic.view = nic_to(other);
             decision.view->entries.push_back({other, true});
             decision.peers[other];
-            const path_view view{.entries = {{2, true}, {4 - other, true}},
-                                 .report = rules::network_report{{nic_to(2), nic_to(4 - other)}}};
+            const notes::path_view view{
+                .entries = {{2, true}, {4 - other, true}},
+                .report = notes::network_report{{nic_to(2), nic_to(4 - other)}}};
             paths.peers.push_back(
                 {.node_id = other, .silent_for = 0s, .view = view, .up = 1, .answering = 1});
             way_to(other).path.node_id = other;
@@ -45,13 +46,15 @@ class episode_finder_test : public testing::Test {
         EXPECT_THAT(after(20s), IsEmpty());
     }
 
-    static rules::network_view nic_to(std::uint32_t node_id) {
+    static notes::network_view nic_to(std::uint32_t node_id) {
         return {{1, static_cast<std::uint16_t>(node_id)}};
     }
-    network_finding& way_to(std::uint32_t node_id) {
+    sensor::network_finding& way_to(std::uint32_t node_id) {
         return findings[{net::ip_family::v4, {10, 0, 0, static_cast<std::uint8_t>(node_id)}}];
     }
-    path_view& view_of(std::uint32_t node_id) { return paths.peers[node_id / 2].view.value(); }
+    notes::path_view& view_of(std::uint32_t node_id) {
+        return paths.peers[node_id / 2].view.value();
+    }
     void pull_between_1_and_2() {
         networks[0].has_carrier = decision.view.value().entries[0].has_network = false;
         networks[0].view.state = network_state::no_carrier;
@@ -72,11 +75,11 @@ class episode_finder_test : public testing::Test {
                               testing::Field(&sign::node, node_id));
     }
 
-    path_rules settings{.node_id = 2, .token = 3s, .votes = {}, .consensus = 4s};
+    config::path_rules settings{.node_id = 2, .token = 3s, .votes = {}, .consensus = 4s};
     path_input paths;
     path_decision decision;
-    network_findings findings;
-    std::vector<network_facts> networks;
+    sensor::network_findings findings;
+    std::vector<sensor::network_facts> networks;
     episode_input input{settings, paths, decision, findings, networks};
     episode_finder finder;
     episode_time now{0};
@@ -108,7 +111,7 @@ TEST_F(episode_finder_test, blames_the_node_of_a_mesh_that_has_lost_all_cables) 
 }
 
 TEST_F(episode_finder_test, keeps_the_first_figure_of_a_loss_and_asks_the_third_node_whose_it_is) {
-    way_to(3).flow.fault = network_fault::loss;
+    way_to(3).flow.fault = sensor::network_fault::loss;
     way_to(3).flow.loss_share = way_to(3).verdict.loss_share = 0.05;
     decision.peers[3].avoided = 1;
     after(3s);
@@ -133,7 +136,7 @@ TEST_F(episode_finder_test, tells_why_services_cannot_count_on_the_relay_once_th
 
 TEST_F(episode_finder_test, tells_a_repair_only_if_the_probes_are_answered_for_a_second) {
     for (const unsigned answered : {3U, 10U}) {
-        network_verdict& probes = way_to(1).verdict;
+        sensor::network_verdict& probes = way_to(1).verdict;
         probes.missed = 20;
         paths.peers[0].up = 0;
         ASSERT_THAT(after(5s), testing::Contains(is(episode_kind::network_split, 1)));
@@ -170,4 +173,4 @@ TEST_F(episode_finder_test, takes_a_volume_that_hangs_for_2_s_for_lost) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd::episode_finder_tests
+}  // namespace diskhb::paths::episode_finder_tests

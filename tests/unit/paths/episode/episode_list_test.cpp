@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace diskhb::ringd::episode_list_tests {
+namespace diskhb::paths::episode_list_tests {
 namespace {
 
 using namespace std::chrono_literals;
@@ -165,4 +165,4 @@ TEST_F(episode_list_test, bounds_what_it_is_told) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd::episode_list_tests
+}  // namespace diskhb::paths::episode_list_tests

@@ -219,7 +219,7 @@ class disk_thread_on_file : public testing::Test {
     std::shared_ptr<fault_switch> faults_ = std::make_shared<fault_switch>();
     std::shared_ptr<volume_claims> claims_ = std::make_shared<volume_claims>(3);
     std::shared_ptr<system_clock> clock_ = std::make_shared<system_clock>();
-    device_report device_{{{7, 70}}, {}};
+    volume::device_report device_{{{7, 70}}, {}};
     disk_options options_;
     mailbox box_;
     std::unique_ptr<disk_thread> disk_;

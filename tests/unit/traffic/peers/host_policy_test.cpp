@@ -3,11 +3,11 @@
 
 #include <gtest/gtest.h>
 
-namespace diskhb::ringd::host_policy_tests {
+namespace diskhb::traffic::host_policy_tests {
 namespace {
 
 using enum host_share;
-using enum port_state;
+using enum notes::port_state;
 
 std::vector<host_standing> all_standings() {
     std::vector<host_standing> all;
@@ -26,9 +26,9 @@ TEST(host_standing, survives_its_note) {
         const node_note note = encode(each);
         EXPECT_EQ(parse_host_standing(note.bytes()), each);
         EXPECT_FALSE(parse_host_standing(note.bytes().first(2)));
-        EXPECT_FALSE(parse_path_view(note.bytes()));
+        EXPECT_FALSE(notes::parse_path_view(note.bytes()));
     }
-    EXPECT_FALSE(parse_host_standing(encode(path_view()).bytes()));
+    EXPECT_FALSE(parse_host_standing(encode(notes::path_view()).bytes()));
 }
 
 TEST(host_standing, counts_its_share) {
@@ -63,7 +63,7 @@ TEST(host_standing, joins_all_or_none) {
 }
 
 TEST(host_standing, joins_halves_only_if_both_have_lost_their_clients) {
-    for (const port_state port : {unknown, no_carrier, gateway_lost, gateway_answers}) {
+    for (const notes::port_state port : {unknown, no_carrier, gateway_lost, gateway_answers}) {
         EXPECT_EQ(must_stay_apart({half, port}, {half, port}),
                   port == unknown || port == gateway_answers);
         EXPECT_FALSE(must_stay_apart({minority, port}, {minority, port}));
@@ -88,15 +88,15 @@ TEST(gateway_trust, ignores_a_gateway_that_died_before_the_fault) {
     EXPECT_EQ(gateway.step(gateway_lost, false), gateway_lost);
 }
 
-host_signs after_silence(host_signs signs) {
-    for (unsigned step = 0; step < host_signs::patience; ++step) {
+sensor::host_signs after_silence(sensor::host_signs signs) {
+    for (unsigned step = 0; step < sensor::host_signs::patience; ++step) {
         signs.step(false, false);
     }
     return signs;
 }
 
 TEST(host_signs, wait_for_traffic_unless_a_call_fails) {
-    host_signs signs;
+    sensor::host_signs signs;
     signs.take_call();
     signs.step(false, false);
     EXPECT_TRUE(signs.shows_network());
@@ -108,7 +108,7 @@ TEST(host_signs, wait_for_traffic_unless_a_call_fails) {
 }
 
 TEST(host_signs, end_with_the_pings) {
-    host_signs signs;
+    sensor::host_signs signs;
     EXPECT_FALSE(signs.shows_network());
     signs.step(false, true);
     signs.step(true, true);
@@ -118,11 +118,11 @@ TEST(host_signs, end_with_the_pings) {
 }
 
 TEST(host_signs, outlast_a_pause_of_the_traffic_while_calls_are_answered) {
-    host_signs signs;
+    sensor::host_signs signs;
     signs.step(false, true);
     signs = after_silence(signs);
-    for (unsigned call = 0; call < host_signs::absent_after + 2; ++call) {
-        EXPECT_EQ(signs.shows_network(), call < host_signs::absent_after);
+    for (unsigned call = 0; call < sensor::host_signs::absent_after + 2; ++call) {
+        EXPECT_EQ(signs.shows_network(), call < sensor::host_signs::absent_after);
         signs.take_call();
     }
     signs.take_answer();
@@ -130,4 +130,4 @@ TEST(host_signs, outlast_a_pause_of_the_traffic_while_calls_are_answered) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd::host_policy_tests
+}  // namespace diskhb::traffic::host_policy_tests

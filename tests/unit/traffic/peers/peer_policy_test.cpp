@@ -47,7 +47,7 @@ class peer_policy_test : public testing::Test {
         return ticks_until(false);
     }
 
-    network_judge judge_;
+    sensor::network_judge judge_;
     peer_policy policy_;
     peer_actions actions_;
     std::uint64_t round_ = 0;
@@ -114,7 +114,7 @@ TEST_F(peer_policy_test, takes_no_reply_to_a_probe_that_it_has_not_sent) {
 TEST_F(peer_policy_test, leaves_a_network_whose_silence_is_no_longer_counted) {
     link_ = link_view::down;
     ring_answers_ = false;
-    while (judge_.verdict().missed < network_judge::forget_after) {
+    while (judge_.verdict().missed < sensor::network_judge::forget_after) {
         cut();
     }
     ring_answers_ = true;
@@ -377,7 +377,7 @@ TEST_F(peer_policy_test, keeps_the_traffic_to_a_slow_node_on_the_network) {
 TEST_F(peer_policy_test, does_not_return_to_a_network_whose_replies_are_late) {
     link_ = link_view::down;
     cut();
-    lag_ = network_judge::lost_after;
+    lag_ = sensor::network_judge::lost_after;
     EXPECT_EQ(heal(), 0U);
 }
 

@@ -207,9 +207,9 @@ class floating_test : public peer_table_test {
     // The node says so over the ring, at its address 192.0.2.x.
     void claim(std::uint32_t node_id, const std::vector<net::ip_address>& addresses) {
         std::vector<std::byte> message;
-        append_claim(addresses, message);
+        traffic::append_claim(addresses, message);
         claims_.take(*std::ranges::find(config_.peers.paths, node_id, &peer_path::node_id),
-                     *parse_claim(message, net::ip_family::v4), now_);
+                     *traffic::parse_claim(message, net::ip_family::v4), now_);
         auto floating = claims_.granted(config_.peers.paths, config_.cluster_addresses, now_);
         floating[ip("192.0.2.1")] = {ip("192.0.2.91")};
         table_.set(config_.peers.paths, config_.peers.network_ports, floating);
@@ -218,7 +218,7 @@ class floating_test : public peer_table_test {
         return is_accepted(node_id, packet(source, "192.0.2.1", IPPROTO_TCP, {}));
     }
     const daemon_config config_ = parse("peers = true");
-    floating_claims claims_;
+    traffic::floating_claims claims_;
     std::chrono::nanoseconds now_{0};
 };
 
@@ -246,17 +246,18 @@ TEST_F(floating_test, follows_an_address_that_moves_or_whose_node_falls_silent) 
     claim(3, {ip("192.0.2.92")});
     EXPECT_TRUE(may_send_as(3, "192.0.2.92"));
     EXPECT_FALSE(may_send_as(2, "192.0.2.92"));
-    now_ += floating_claims::lifetime;
+    now_ += traffic::floating_claims::lifetime;
     EXPECT_THAT(claims_.granted(config_.peers.paths, {}, now_), IsEmpty());
 }
 
 TEST_F(floating_test, takes_only_a_complete_list_and_no_more_than_the_limit) {
     std::vector<std::byte> message;
-    append_claim(std::vector(net::floating_most + 1, ip("fd00::9")), message);
-    EXPECT_EQ(parse_claim(message, net::ip_family::v6),
+    traffic::append_claim(std::vector(net::floating_most + 1, ip("fd00::9")), message);
+    EXPECT_EQ(traffic::parse_claim(message, net::ip_family::v6),
               std::vector(net::floating_most, ip("fd00::9")));
     for (std::size_t size = 0; size < message.size(); ++size) {
-        EXPECT_FALSE(parse_claim(std::span(message).first(size), net::ip_family::v6)) << size;
+        EXPECT_FALSE(traffic::parse_claim(std::span(message).first(size), net::ip_family::v6))
+            << size;
     }
 }
 

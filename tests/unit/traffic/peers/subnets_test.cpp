@@ -7,7 +7,7 @@
 #include "plugin/traffic/peer_table.hpp"
 #include "plugin/traffic/peers/peer_carrier.hpp"
 
-namespace diskhb::ringd::subnets_tests {
+namespace diskhb::traffic::subnets_tests {
 namespace {
 
 using testing::ElementsAre;
@@ -24,7 +24,7 @@ TEST(subnet_list_test, survives_the_ring_and_is_no_probe) {
     const subnet_list list{{{ip("10.1.0.2"), 24, their_mac}, {ip("fd00::2"), 64}}, true, true};
     const auto bytes = encode(list);
     EXPECT_EQ(parse_subnet_list(bytes), list);
-    EXPECT_FALSE(parse_peer_probe(bytes));
+    EXPECT_FALSE(ringd::parse_peer_probe(bytes));
     for (std::size_t size = 0; size < bytes.size(); ++size) {
         EXPECT_FALSE(parse_subnet_list(std::span(bytes).first(size))) << size;
     }
@@ -243,9 +243,9 @@ TEST_F(shared_subnets_test, tells_rarely_unless_there_is_news) {
 }
 
 TEST(found_subnet_test, passes_no_packet_from_another_subnet) {
-    peer_table table;
+    ringd::peer_table table;
     table.set({{2, "", ip("192.0.2.1"), ip("192.0.2.2"), 0},
-               {2, "", ip("10.1.0.1"), ip("10.1.0.2"), {}, path_origin::found}},
+               {2, "", ip("10.1.0.1"), ip("10.1.0.2"), {}, ringd::path_origin::found}},
               {}, {{ip("10.1.0.1"), {ip("10.1.0.50")}}});
     const auto passes = [&](const char* from, const char* to) {
         return table.decide_inbound(2, net::make_udp_packet(ip(from), ip(to), 53, {})).has_value();
@@ -292,8 +292,8 @@ TEST(found_subnet_test, reads_the_ends_of_a_tunnel) {
 // Node 1, with a link of Corosync and a second subnet to node 2, which the test plays.
 class peer_carrier_test : public testing::Test {
   protected:
-    static daemon_config two_nodes() {
-        daemon_config config;
+    static ringd::daemon_config two_nodes() {
+        ringd::daemon_config config;
         config.node_id = 1;
         config.nodes = {{"n1", 1, {}}, {"n2", 2, {}}};
         config.rings.emplace_back().link = 1;
@@ -305,7 +305,7 @@ class peer_carrier_test : public testing::Test {
     peer_carrier_test() {
         auto host = std::make_shared<net::host_network>();
         host->addresses = {{1, "eth0", ip("192.0.2.1"), 24}, {2, "eth1", ip("10.1.0.1"), 24}};
-        network_facts& second = own_->networks.emplace_back();
+        sensor::network_facts& second = own_->networks.emplace_back();
         second.link = host->links.emplace_back(
             net::link_info{2, true, true, 1500, 0, "", "eth1", 0, 0, net::mac_address{2}});
         second.has_carrier = second.is_shared = second.is_lit_elsewhere = true;
@@ -317,8 +317,8 @@ class peer_carrier_test : public testing::Test {
 
     void probe_network() {
         peers_->corosync.links.others[0].links[0].connected = !lost_.contains(first_);
-        for (const peer_path& path : carrier_->probed_paths()) {
-            network_finding& found = peers_->addresses[path.address];
+        for (const ringd::peer_path& path : carrier_->probed_paths()) {
+            sensor::network_finding& found = peers_->addresses[path.address];
             const bool passes = !lost_.contains(path.address);
             found.path = path;
             found.verdict.is_proven |= passes;
@@ -346,10 +346,10 @@ class peer_carrier_test : public testing::Test {
 
     void run(int steps) {
         for (; steps > 0; --steps) {
-            now_ += peer_policy::step_interval;
+            now_ += ringd::peer_policy::step_interval;
             probe_network();
             const auto todo = carrier_->step(input_, now_);
-            carrier_->take_routes([&](const peer_path&) { return route_error_; }, now_);
+            carrier_->take_routes([&](const ringd::peer_path&) { return route_error_; }, now_);
             answer(todo.subnets);
             for (auto [path, probe] : todo.probes) {
                 probe.is_reply = true;
@@ -371,10 +371,10 @@ class peer_carrier_test : public testing::Test {
 
     const net::ip_address first_ = ip("192.0.2.2");
     const net::ip_address second_ = ip("10.1.0.2");
-    daemon_config config_ = two_nodes();
+    ringd::daemon_config config_ = two_nodes();
     std::optional<peer_carrier> carrier_{std::in_place, config_, 7};
-    std::shared_ptr<peer_states> peers_ = std::make_shared<peer_states>();
-    std::shared_ptr<own_states> own_ = std::make_shared<own_states>();
+    std::shared_ptr<sensor::peer_states> peers_ = std::make_shared<sensor::peer_states>();
+    std::shared_ptr<sensor::own_states> own_ = std::make_shared<sensor::own_states>();
     carrier_input input_{{peers_, own_}, {{2}}};
     peer_carrier::time now_{0};
     std::set<net::ip_address> lost_;
@@ -392,7 +392,7 @@ TEST_F(peer_carrier_test, carries_a_found_subnet_while_it_is_lost) {
     EXPECT_TRUE(is_carried(second_));
     EXPECT_FALSE(is_carried(first_));
     EXPECT_EQ(carrier_->why_uncarried(), "");
-    EXPECT_EQ(config_.peers.paths.back().origin, path_origin::found);
+    EXPECT_EQ(config_.peers.paths.back().origin, ringd::path_origin::found);
     lost_.clear();
     run(5);
     EXPECT_FALSE(is_carried(second_));
@@ -495,7 +495,7 @@ TEST_F(peer_carrier_test, takes_the_first_ring_on_which_the_node_beats) {
 }
 
 TEST_F(peer_carrier_test, answers_only_the_owner_of_an_address_and_only_injected_tests) {
-    const peer_probe probe{false, first_, ip("192.0.2.1"), firewall_test_bit};
+    const ringd::peer_probe probe{false, first_, ip("192.0.2.1"), ringd::firewall_test_bit};
     EXPECT_FALSE(carrier_->take_probe(3, probe, now_).injects);
     EXPECT_FALSE(carrier_->take_firewall_test(probe, now_).reply);
     EXPECT_FALSE(carrier_->take_probe(2, probe, now_).reply);
@@ -504,4 +504,4 @@ TEST_F(peer_carrier_test, answers_only_the_owner_of_an_address_and_only_injected
 }
 
 }  // namespace
-}  // namespace diskhb::ringd::subnets_tests
+}  // namespace diskhb::traffic::subnets_tests

@@ -13,7 +13,7 @@
 #include "plugin/traffic/relay/relay_message.hpp"
 #include "plugin/traffic/relay/relay_scope.hpp"
 
-namespace diskhb::ringd::proof_tests {
+namespace diskhb::sensor::proof_tests {
 namespace {
 
 using enum relay_state;
@@ -111,7 +111,9 @@ TEST(relay_probe, is_the_only_ping_of_the_node_that_passes) {
         auto bytes = net::make_udp_packet(at(1), to, 0, std::span(echo).subspan(8));
         bytes.at(9) = std::byte{IPPROTO_ICMP};
         std::ranges::copy(echo, bytes.begin() + 20);
-        return relay_filter{{at(2)}, {}}.pass(relay_kind::outbound, bytes).has_value();
+        return traffic::relay_filter{{at(2)}, {}}
+            .pass(traffic::relay_kind::outbound, bytes)
+            .has_value();
     };
     EXPECT_TRUE(passes(net::echo_mark::of_relay, gateway));
     EXPECT_FALSE(passes(net::echo_mark::none, gateway));
@@ -119,19 +121,22 @@ TEST(relay_probe, is_the_only_ping_of_the_node_that_passes) {
 }
 
 TEST(relay_request, may_tell_the_proof) {
-    relay_message request{.port = at(1), .addresses = {at(100)}};
-    EXPECT_EQ(parse_relay_message(encode(request)), request);
+    traffic::relay_message request{.port = at(1), .addresses = {at(100)}};
+    EXPECT_EQ(traffic::parse_relay_message(traffic::encode(request)), request);
     request.is_proven = false;
-    EXPECT_EQ(parse_relay_message(encode(request)), request);
+    EXPECT_EQ(traffic::parse_relay_message(traffic::encode(request)), request);
 
-    const relay_message offer{
-        .kind = relay_kind::offer, .port = at(1), .has_node_as_client = true, .mtu_bytes = 9000};
-    EXPECT_EQ(parse_relay_message(encode(offer)), offer);
+    const traffic::relay_message offer{.kind = traffic::relay_kind::offer,
+                                       .port = at(1),
+                                       .has_node_as_client = true,
+                                       .mtu_bytes = 9000};
+    EXPECT_EQ(traffic::parse_relay_message(traffic::encode(offer)), offer);
 }
 
 TEST(relay_table, leaves_the_frames_of_a_bridge_to_the_packet_socket) {
     const auto chains =
-        detour_table({.taken = {{"br0", {{at(100)}, net::mac_address{2, 0, 0, 0, 0, 10}}}}}, {}, {})
+        firewall::detour_table(
+            {.taken = {{"br0", {{at(100)}, net::mac_address{2, 0, 0, 0, 0, 10}}}}}, {}, {})
             .chains;
     EXPECT_THAT(chains, Not(HasSubstr("hook prerouting")));
     EXPECT_THAT(chains, HasSubstr("ether daddr 02:00:00:00:00:0a ip daddr 192.0.2.100"));
@@ -141,8 +146,8 @@ TEST(relay_scope, leaves_out_the_way_to_the_volume) {
     net::attached_network network;
     network.link.name = "eth2";
     network.link.mac = net::mac_address{2};
-    EXPECT_EQ(daemon::why_not_covered(network, {}, {"eth1"}), "");
-    EXPECT_THAT(daemon::why_not_covered(network, {}, {"eth2"}), HasSubstr("volume"));
+    EXPECT_EQ(traffic::why_not_covered(network, {}, {"eth1"}), "");
+    EXPECT_THAT(traffic::why_not_covered(network, {}, {"eth2"}), HasSubstr("volume"));
 }
 
 TEST(forwarded_packets, are_summed_for_both_versions_of_ip) {
@@ -154,4 +159,4 @@ TEST(forwarded_packets, are_summed_for_both_versions_of_ip) {
 }
 
 }  // namespace
-}  // namespace diskhb::ringd::proof_tests
+}  // namespace diskhb::sensor::proof_tests

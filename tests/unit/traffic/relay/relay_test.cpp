@@ -10,7 +10,7 @@
 #include "plugin/traffic/relay/next_hops.hpp"
 #include "plugin/traffic/relay/relay_broker.hpp"
 
-namespace diskhb::ringd::of_relay_test {
+namespace diskhb::traffic::of_relay_test {
 
 using namespace std::chrono_literals;
 using net::neighbour_message;
@@ -193,7 +193,8 @@ TEST_F(relay_claims, keep_a_packet_until_its_next_hop_answers) {
     EXPECT_EQ(hops.find(client.address, packet, now_), client.mac);
 }
 
-std::uint32_t choice(port_verdict verdict, relay_offer offer, std::chrono::nanoseconds age = {}) {
+std::uint32_t choice(sensor::port_verdict verdict, relay_offer offer,
+                     std::chrono::nanoseconds age = {}) {
     relay_policy policy;
     policy.take_offer(2, offer, 1s);
     policy.step(verdict, {2}, 1s + age);
@@ -201,25 +202,26 @@ std::uint32_t choice(port_verdict verdict, relay_offer offer, std::chrono::nanos
 }
 
 TEST(relay_choice, needs_a_lost_port_and_a_neighbour_that_is_better_off) {
-    EXPECT_EQ(choice(port_verdict::no_carrier, relay_offer::carrier), 2U);
-    EXPECT_EQ(choice(port_verdict::silent, relay_offer::gateway), 2U);
-    EXPECT_EQ(choice(port_verdict::silent, relay_offer::carrier), 0U);
-    EXPECT_EQ(choice(port_verdict::unknown, relay_offer::gateway), 0U);
-    EXPECT_EQ(choice(port_verdict::silent, relay_offer::gateway, 800ms), 0U);
+    EXPECT_EQ(choice(sensor::port_verdict::no_carrier, relay_offer::carrier), 2U);
+    EXPECT_EQ(choice(sensor::port_verdict::silent, relay_offer::gateway), 2U);
+    EXPECT_EQ(choice(sensor::port_verdict::silent, relay_offer::carrier), 0U);
+    EXPECT_EQ(choice(sensor::port_verdict::unknown, relay_offer::gateway), 0U);
+    EXPECT_EQ(choice(sensor::port_verdict::silent, relay_offer::gateway, 800ms), 0U);
 }
 
 TEST(relay_choice, tells_the_former_neighbour_and_announces_when_the_port_works) {
     relay_policy policy;
-    EXPECT_TRUE(policy.step(port_verdict::works, {2}, 0s).announces) << "after a crash";
-    EXPECT_FALSE(policy.step(port_verdict::works, {2}, 0s).announces);
+    EXPECT_TRUE(policy.step(sensor::port_verdict::works, {2}, 0s).announces) << "after a crash";
+    EXPECT_FALSE(policy.step(sensor::port_verdict::works, {2}, 0s).announces);
     policy.take_offer(2, relay_offer::gateway, 0s);
-    policy.step(port_verdict::silent, {2}, 0s);
-    EXPECT_THAT(policy.step(port_verdict::silent, {}, 0s).to_ask, ElementsAre(2U));
+    policy.step(sensor::port_verdict::silent, {2}, 0s);
+    EXPECT_THAT(policy.step(sensor::port_verdict::silent, {}, 0s).to_ask, ElementsAre(2U));
     EXPECT_EQ(policy.neighbour(), 0U);
-    EXPECT_FALSE(policy.step(port_verdict::unknown, {}, 100ms).announces) << "an answer may come";
-    EXPECT_TRUE(policy.step(port_verdict::unknown, {}, 1s).announces);
-    EXPECT_FALSE(policy.step(port_verdict::unknown, {}, 1s).announces);
-    EXPECT_TRUE(policy.step(port_verdict::works, {}, 2s).announces);
+    EXPECT_FALSE(policy.step(sensor::port_verdict::unknown, {}, 100ms).announces)
+        << "an answer may come";
+    EXPECT_TRUE(policy.step(sensor::port_verdict::unknown, {}, 1s).announces);
+    EXPECT_FALSE(policy.step(sensor::port_verdict::unknown, {}, 1s).announces);
+    EXPECT_TRUE(policy.step(sensor::port_verdict::works, {}, 2s).announces);
 }
 
 // Steps of 100 ms until the port counts as silent; 0: not within an hour.
@@ -230,19 +232,19 @@ unsigned steps_until_silent(double nodes_loss, double gateway_loss, bool is_dril
     const auto passes = [&](double loss) {
         return std::bernoulli_distribution((1 - loss) * (1 - loss))(random);
     };
-    port_signs signs{.is_busy = is_busy, .is_drill = is_drill};
+    sensor::port_signs signs{.is_busy = is_busy, .is_drill = is_drill};
     const net::ip_address gateway = client.address;
-    inquiry outside(inquiry::role::gateways);
+    sensor::inquiry outside(sensor::inquiry::role::gateways);
     outside.take({gateway}, {}, false);
-    question_list questions;
-    std::vector<answer> answers;
+    sensor::question_list questions;
+    std::vector<sensor::answer> answers;
     for (unsigned step = 1, missed = 0; step < 36000; ++step) {
         missed = passes(nodes_loss) ? 1 : missed + 1;
         signs.nodes_missed = missed;
         questions.begin_step();
-        outside.step({1, true, missed >= port_signs::doubt_after}, std::exchange(answers, {}),
-                     questions);
-        for (const question& each : questions.take()) {
+        outside.step({1, true, missed >= sensor::port_signs::doubt_after},
+                     std::exchange(answers, {}), questions);
+        for (const sensor::question& each : questions.take()) {
             if (passes(gateway_loss)) {
                 answers.push_back({each.kind, 1, gateway});
             }
@@ -317,7 +319,7 @@ struct brokering_node {
         port.cluster_link = 0;
         port.has_carrier = has_carrier;
         port.view.state =
-            has_carrier ? rules::network_state::answers : rules::network_state::no_carrier;
+            has_carrier ? notes::network_state::answers : notes::network_state::no_carrier;
         port.addresses = {host(number).address};
         port.fixed = {host(number).address};
         port.routes.emplace_back().destination = {host(0).address, 24};
@@ -331,9 +333,9 @@ struct brokering_node {
     }
     void look() { broker.take_snapshot({.own = own}, {}, lent); }
 
-    daemon_config config;
-    std::shared_ptr<own_states> own = std::make_shared<own_states>();
-    network_facts& port = own->networks.emplace_back();
+    ringd::daemon_config config;
+    std::shared_ptr<sensor::own_states> own = std::make_shared<sensor::own_states>();
+    sensor::network_facts& port = own->networks.emplace_back();
     relay_broker broker{config};
     std::set<std::uint32_t> partners;
     std::set<std::string> lent;
@@ -387,8 +389,9 @@ TEST_F(relay_brokers, begin_with_the_first_offer_and_announce_after_the_repair) 
     EXPECT_EQ(last_.way, 2U);
     EXPECT_THAT(served(), ElementsAre(cut.address, floating));
     EXPECT_EQ(cut_.broker.covered().at("eth0").confirmed, served());
-    EXPECT_THAT(cut_.broker.relayed(), ElementsAre(testing::Pair(1, relay_state::complete)));
-    cut_.port.view.state = rules::network_state::answers;
+    EXPECT_THAT(cut_.broker.relayed(),
+                ElementsAre(testing::Pair(1, sensor::relay_state::complete)));
+    cut_.port.view.state = notes::network_state::answers;
     run(1);
     EXPECT_TRUE(last_.announces);
     EXPECT_EQ(last_.way, std::nullopt);
@@ -429,7 +432,8 @@ TEST_F(relay_brokers, take_no_address_of_a_third_node_and_no_tentative_one) {
 TEST_F(relay_brokers, keep_no_service_behind_a_smaller_mtu) {
     cut_.port.link.mtu_bytes = 9000;
     run(2);
-    EXPECT_THAT(cut_.broker.relayed(), ElementsAre(testing::Pair(1, relay_state::smaller_mtu)));
+    EXPECT_THAT(cut_.broker.relayed(),
+                ElementsAre(testing::Pair(1, sensor::relay_state::smaller_mtu)));
 }
 
 TEST_F(relay_brokers, lend_no_port_that_is_lost_or_relayed) {
@@ -452,4 +456,4 @@ TEST_F(relay_brokers, cover_a_port_without_other_nodes_only_while_it_is_lent) {
     EXPECT_TRUE(here_.broker.covered().contains("eth0"));
 }
 
-}  // namespace diskhb::ringd::of_relay_test
+}  // namespace diskhb::traffic::of_relay_test

@@ -32,7 +32,7 @@ TEST(route_message, fits_its_limit_with_the_maximum_number_of_routes) {
 }
 
 TEST(route_message, is_distinguished_from_a_packet_and_from_a_copy_request) {
-    EXPECT_EQ(topic_of_datagram(bytes_of(encode(message()))), daemon_topic::routes);
+    EXPECT_EQ(ring::topic_of_datagram(bytes_of(encode(message()))), daemon_topic::routes);
     EXPECT_FALSE(parse_copy_message(bytes_of(encode(message()))));
     copy_message other;
     other.cluster_name = "tide";
