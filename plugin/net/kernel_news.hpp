@@ -4,8 +4,9 @@
 #pragma once
 
 #include <initializer_list>
+#include <memory>
 
-#include "base/owned_fd.hpp"
+struct mnl_socket;
 
 namespace diskhb::net {
 
@@ -18,7 +19,7 @@ class kernel_news {
     bool has_any() const noexcept;
 
   private:
-    owned_fd socket_;
+    std::unique_ptr<mnl_socket, int (*)(mnl_socket*)> socket_;
 };
 
 }  // namespace diskhb::net
