@@ -54,7 +54,7 @@ std::string xml_node::operator[](const char* name) const {
     return taken(xmlGetProp(raw(node_), xml_text(name)));
 }
 
-std::string xml_node::text_without(const std::string& xpath) const {
+std::string xml_node::text_without(const std::string& xpath, const char* mark) const {
     if (!node_) {
         return {};
     }
@@ -62,8 +62,13 @@ std::string xml_node::text_without(const std::string& xpath) const {
     const xml_node copy(root_of(document));
     // Children go before their parents.
     for (auto found = copy.all(xpath); !found.empty(); found.pop_back()) {
-        xmlUnlinkNode(raw(found.back().node_));
-        xmlFreeNode(raw(found.back().node_));
+        xmlNode* const each = raw(found.back().node_);
+        if (mark != nullptr && each->type == XML_ATTRIBUTE_NODE) {
+            xmlNodeSetContent(each, reinterpret_cast<const xmlChar*>(mark));
+        } else {
+            xmlUnlinkNode(each);
+            xmlFreeNode(each);
+        }
     }
     xmlChar* text = nullptr;
     int size = 0;

@@ -19,8 +19,9 @@ class xml_node {
     std::vector<std::string> values(const std::string& xpath) const;
     // An attribute; empty if it is missing.
     std::string operator[](const char* name) const;
-    // A copy of the document without what the query finds.
-    std::string text_without(const std::string& xpath) const;
+    // A copy of the document without what the query finds. With a `mark`, an attribute stays, and
+    // has that as its value.
+    std::string text_without(const std::string& xpath, const char* mark = nullptr) const;
 
   private:
     explicit xml_node(std::shared_ptr<void> node) : node_(std::move(node)) {}

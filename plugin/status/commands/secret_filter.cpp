@@ -93,13 +93,14 @@ std::string secret_filter::apply(std::string_view text) const {
 
 std::string secret_filter::apply_to_cib(const std::string& cib) const {
     // A rule may compare with a secret, unless the attribute is Pacemaker's own or ours.
-    std::istringstream rest(pacemaker::xml_node(cib).text_without(fmt::format(
+    const auto hidden = fmt::format(
         "//*[not(self::nvpair[contains('{}',concat(' ',@name,' '))] or "
         "self::expression[starts-with(@attribute,'#') or starts-with(@attribute,'diskhb-') or "
         "@attribute='pingd'])]/@value"
         "|//@description|//@options|//@run-command"
         "|//comment()|//processing-instruction()|//text()[normalize-space()]",
-        public_names)));
+        public_names);
+    std::istringstream rest(pacemaker::xml_node(cib).text_without(hidden, "(removed)"));
     // A line that is cut would be no XML, so each attribute is filtered by itself.
     std::string clean;
     bool is_value = false;

@@ -97,7 +97,7 @@ def with_cib(lab, report):
     node = lab.nodes[0]
     node.run(["sh", "-ec", 'echo "$0" >/run/cib.xml; chmod 644 /run/report.tar.gz', CIB])
     files = collect(lab, report, True, 30, "CIB_file=/run/cib.xml")
-    for text in ('name="stonith-enabled" value="false"', 'name="cluster-password"/>', 'attribute="pin"'):
+    for text in ('name="stonith-enabled" value="false"', 'name="cluster-password" value="(removed)"', 'attribute="pin"'):
         holds(report, files, "n1/cib.xml", text)
 
 

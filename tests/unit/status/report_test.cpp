@@ -48,9 +48,9 @@ TEST(secret_filter, leaves_of_the_cib_only_what_says_how_the_cluster_reacts) {
     </configuration>)");
     EXPECT_EQ(clean.find("tiger"), std::string::npos) << clean;
     const pacemaker::xml_node left(clean);
-    EXPECT_EQ(left.values("//@value"),
+    EXPECT_EQ(left.values("//@value[.!='(removed)']"),
               (std::vector<std::string>{"false", "secret= (removed)", "n1"}));
-    EXPECT_TRUE(left.has("nvpair[@id='a-passwd'][@name='passwd']"));
+    EXPECT_TRUE(left.has("nvpair[@id='a-passwd'][@name='passwd'][@value='(removed)']"));
     EXPECT_EQ(secret_filter().apply_to_cib(R"(<configuration><nvpair name="a" value="tiger"/>)"),
               "");
 }
