@@ -133,7 +133,7 @@ std::vector<finding> manager_findings(const plan::manager_facts& facts) {
              can_mend ? "run diskhb setup --apply" : each.obstacle, "network"});
     }
     for (const auto& [name, need] : facts.to_release) {
-        found.push_back({finding::severity::advice,
+        found.push_back({finding::severity::error,
                          fmt::format("NetworkManager keeps the addresses of {} without a carrier, "
                                      "although only their loss {}",
                                      name, gain_of(need)),

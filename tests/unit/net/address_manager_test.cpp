@@ -80,6 +80,7 @@ TEST(manager_plan, releases_an_interface_that_is_no_longer_to_be_kept) {
     EXPECT_THAT(actions[1].command, testing::Contains("reload"));
     const auto found = status::manager_findings(facts);
     ASSERT_EQ(found.size(), 1U);
+    EXPECT_EQ(found[0].level(), protection::degraded);
     EXPECT_THAT(found[0].line(),
                 testing::ContainsRegex("eth0.*no fencing; run diskhb setup --apply"));
 }
