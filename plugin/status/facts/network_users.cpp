@@ -100,14 +100,16 @@ std::vector<status::network_target> targets_under(std::string volume,
     return targets;
 }
 
-// Fence agents take the address of their device as `ip` or `ipaddr`.
+// Fence agents take the address of their device as `ip` or `ipaddr`. A URL there may hold a secret.
 std::vector<status::network_device> fence_devices_in(const pacemaker::xml_node& cib) {
     std::vector<status::network_device> devices;
     for (const auto& each : cib.all("//primitive[@class='stonith'][*]")) {
         auto& found = devices.emplace_back();
         found.name = each["id"];
         for (const auto& address : each.values(".//nvpair[@name='ip' or @name='ipaddr']/@value")) {
-            found.paths.push_back({each["type"], address});
+            if (address.find_first_of("/@?=") == std::string::npos) {
+                found.paths.push_back({each["type"], address});
+            }
         }
     }
     return devices;

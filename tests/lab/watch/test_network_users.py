@@ -57,6 +57,7 @@ CASES = [
     ("/run/disk", nvme(SHARED), "error", f"the volume /run/disk (NVMe/tcp to {SHARED})"),
     (FILE, fence(ROUTED), "advice", f"the fence device bmc (fence_ipmilan to {ROUTED})"),
     (FILE, fence(SEPARATE), None, None),
+    (FILE, fence(f"https://admin:secret@{ROUTED}/"), None, None),
     (FILE, DLM, "error", "DLM, GFS2 at /srv, lvmlockd"),
     (FILE, {PROTOCOL: "0"}, "advice", "DLM"),
     (FILE, STOPPED_DLM, "advice", "DLM"),
