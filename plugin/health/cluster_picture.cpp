@@ -67,7 +67,7 @@ std::string problem_of(const control::ring_status& ring) {
                            ring.error);
     }
     if (!ring.interface_up) {
-        return fmt::format("interface {} is down", ring.interface);
+        return fmt::format("interface {0} is down; run ip link set {0} up", ring.interface);
     }
     if (ring.io_pending_ms >= stall_ms_max) {
         return fmt::format("volume {} has not responded for {:.1f} s", ring.volume,
@@ -271,8 +271,10 @@ control::node_note note_of(const ring_answer& daemon, const corosync::link_repor
         // The error of a ring that runs is about a receive volume, or a peer's slot.
         note.problems.push_back(ring.state == "running" ? ring.error : "");
         note.problems.push_back(ring.interface_error.value_or(""));
-        // Otherwise diskhbd itself holds the ring back, and its reason has the remedy.
-        if (ring.state != "refused" && ring.state != "watching_slot" && !problem_of(ring).empty()) {
+        // Then the volume is not at fault, and the problem has the remedy.
+        const bool is_held_back = ring.state == "refused" || ring.state == "watching_slot" ||
+                                  (ring.state == "running" && !ring.interface_up);
+        if (!is_held_back && !problem_of(ring).empty()) {
             note.storage_faults.push_back(ring.link);
         }
         if (note.copy_fault.empty()) {

@@ -544,7 +544,7 @@ class cluster_judge {
                            : otherwise;
     }
 
-    // Without a view of its own, the node may run no diskhbd, and another host is heard in its
+    // Without a view of its own, the node's Corosync may hang, or another host is heard in its
     // place.
     void judge_unconnected(std::uint32_t node_id) {
         if (!picture_.unloaded_rings.empty()) {
@@ -554,10 +554,10 @@ class cluster_judge {
             {error,
              picture_.name(node_id) +
                  " is heard over the volume, but Corosync has no connection over the ring",
-             unconnected_fix(
-                 view(node_id) == nullptr
-                     ? "run diskhb setup --apply there, which finds another host in its slot"
-                     : "diskhb check looks for a cause in the set-up of each node"),
+             unconnected_fix(view(node_id) == nullptr
+                                 ? "unless its Corosync hangs, run diskhb setup --apply there, "
+                                   "which finds another host in its slot"
+                                 : "diskhb check looks for a cause in the set-up of each node"),
              "ring"},
             is_told_away(node_id));
     }

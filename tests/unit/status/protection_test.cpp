@@ -383,6 +383,18 @@ TEST_F(protection_test, is_not_safe_with_a_member_without_vote) {
     EXPECT_EQ(nagios(), 2);
 }
 
+TEST_F(protection_test, blames_no_storage_for_an_interface_that_is_down) {
+    health::ring_answer daemon;
+    auto& ring = daemon.status.emplace().rings.emplace_back();
+    ring.interface = "dhb0";
+    ring.link = 1;
+    ring.state = "running";
+    ring.interface_up = false;
+    picture_.views[1].rings = health::view_of(daemon, {}, {1}).rings;
+    picture_.notes[1].storage_faults = health::note_of(daemon, {}).storage_faults;
+    EXPECT_THAT(first_line(), testing::EndsWith("dhb0 is down; run ip link set dhb0 up\n"));
+}
+
 TEST_F(protection_test, blames_no_storage_for_a_stopped_quorum_daemon) {
     votes_.voters.erase(3);
     EXPECT_THAT(first_line(), HasSubstr("check its storage"));
