@@ -91,7 +91,7 @@ WITH_PEERS = [
 def on_host_with(lab, volume, files, *words, output="stdout"):
     """The output of a command of diskhb that sees these files."""
     script = ["mount -t tmpfs none /sys", "mount -t tmpfs none /proc", "mkdir -p /sys/dev/block /proc/self", 'ln -s "$1" /proc/self/exe']
-    for path, text in {CIB: "", "/run/other.toml": f"[[ring]]\nlink = 1\nvolume = '{volume}'", **files}.items():
+    for path, text in {CIB: "", "/run/other.toml": f"[[ring]]\nlink = 1\nvolume = '{volume}'\npeers = false", **files}.items():
         folder, name = path.rsplit("/", 1)
         script.append(f"mkdir -p {folder}; printf '%s\\n' {shlex.quote(text)} >{path}")
         if name == "dev":
