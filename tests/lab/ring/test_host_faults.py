@@ -119,7 +119,9 @@ def hung_driver(lab, report):
     peers.wait_way(lab, "network")
     peers.wait_flowing(connections)
     # They have expired during the stall; diskhbd removes them in its next round of upkeep.
-    wait_until(lambda: not node.run(["ip", "route", "show", "table", "all", "proto", "217"]).stdout, 3,
+    # Only the last resort for knet's packets stays.
+    wait_until(lambda: all(line.startswith("default dev dhb0 table 217002 ") for line in
+                           node.run(["ip", "route", "show", "table", "all", "proto", "217"]).stdout.splitlines()), 3,
                "the removal of the routes over the ring")
     log = node.log_text(LOG)
     report.check("answers netlink requests again" in log and "repaired" not in log and "taken down" not in log, log)

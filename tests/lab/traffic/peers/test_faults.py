@@ -81,7 +81,7 @@ def lost_route(lab, report):
 def lossy_network(lab, report):
     report.step("the network loses two of three probes, and never four in a row")
     one = lab.nodes[0]
-    one.run(["nft", CHAIN + "iifname eth0 ip protocol udp udp dport 5404 @th,96,8 1 numgen inc mod 3 != 0 drop"])
+    one.run(["nft", CHAIN + "iifname eth0 ip protocol udp udp dport 5404 @th,96,8 < 2 numgen inc mod 3 != 0 drop"])
     wait_until(lambda: peers.paths(one)[0]["way"] == "ring", 20, "the traffic to move to the ring")
     one.run(["nft", "delete table inet site"])
     peers.wait_way(lab, "network")
