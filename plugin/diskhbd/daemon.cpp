@@ -175,6 +175,7 @@ void ring_daemon::run() {
         log_.info("ring {}: link {} at {}, {} peers, volume {}", config.interface, config.link,
                   net::to_string(config.address), config.peers.size(), config.volume);
     }
+    keep_last_resort();
     paths_->start(config_, former_);
     copies_->start();
     sensor_.step();
