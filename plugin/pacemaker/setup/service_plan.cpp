@@ -63,7 +63,7 @@ plan::word_list price_of_closing(const plan::plan_facts& input, const config::pa
     plan::word_list price{
         fmt::format("If the network fails but clients still reach {}, nothing moves.",
                     input.master ? "the HA guests" : "the services"),
-        fmt::format("If not, or in doubt, the ring closes, and {} acts as without diskhb.",
+        fmt::format("If not, or in doubt, the ring shuts at once, and {} acts as today.",
                     input.master                                           ? "the watchdog"
                     : input.pacemaker.cib.empty() && !input.pacemaker.runs ? "the cluster"
                                                                            : "Pacemaker"),
