@@ -41,7 +41,8 @@ void flow_watch::step(const config::path_config& config, std::uint16_t receipt_p
                           facts.batch_interval,
                           config.knet,
                           facts.data_mtu,
-                          facts.copy_until});
+                          facts.copy_until,
+                          facts.drops_token});
         if (terms.lacks_receipts) {
             obstacles_.push_back(
                 fmt::format("node {} at {} acknowledges none of Corosync's packets; repair that "

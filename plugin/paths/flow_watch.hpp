@@ -15,6 +15,7 @@ struct flow_facts {
     bool is_up = false;  // for knet
     std::uint32_t data_mtu = 0;
     std::chrono::nanoseconds copy_until{0};
+    bool drops_token = false;
 };
 
 class flow_watch {

@@ -200,6 +200,8 @@ flow_facts path_service::facts_of(std::uint32_t node_id, unsigned link) const {
         facts.is_up = node->links[link].connected;
         facts.data_mtu = node->links[link].data_mtu;
     }
+    const auto choice = decision_.peers.find(node_id);
+    facts.drops_token = choice != decision_.peers.end() && choice->second.drops_token;
     if (const auto ring = core_.copy_ring_to(node_id)) {
         facts.ring = rings_[*ring];
         facts.batch_interval =

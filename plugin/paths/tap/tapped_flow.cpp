@@ -77,6 +77,10 @@ void tapped_flow::note_blindness(time now) {
 }
 
 bool tapped_flow::step(const packet_log& log, copy_budget& budget, time now) {
+    // The sender must not take what this node drops for a loss on the network.
+    if (order_.drops_token) {
+        note_blindness(now);
+    }
     if (book_.has_news() && now - receipt_at_ >= receipt_interval) {
         send_receipt(now);
     }

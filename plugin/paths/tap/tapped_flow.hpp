@@ -28,6 +28,7 @@ struct flow_order {
     net::knet_traits knet;
     std::uint32_t data_mtu = 0;  // as knet has found it for the link; 0 if not known
     std::chrono::nanoseconds copy_until = std::chrono::nanoseconds::max();
+    bool drops_token = false;  // this node does, before the tap sees it
 };
 
 struct flow_report {

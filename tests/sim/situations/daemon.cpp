@@ -237,8 +237,12 @@ bool simulated_daemon::send_by_network(unsigned to, unsigned link, bool is_data,
     const notes::packet_mark mark = ++marks_;
     flow->sent.take({now(), 0, mark, token_bytes, is_data});
     const simulated_daemon* const other = running(to);
-    if (arrives && other != nullptr && other->flows_[node_][link]) {
-        notes::receipt_book& book = other->flows_[node_][link]->received;
+    tapped_flow* const back = other != nullptr ? other->flows_[node_][link].get() : nullptr;
+    if (back != nullptr && has(other->tokenless_, node_)) {
+        back->received.skip();
+    }
+    if (arrives && back != nullptr) {
+        notes::receipt_book& book = back->received;
         book.add(mark);
         const auto receipt = notes::parse_receipt(book.write());
         if (receipt && around_.wires.passes(to, node_, at_.the.links[link], packet::probe, mark)) {
