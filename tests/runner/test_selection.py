@@ -42,6 +42,9 @@ class Selection(unittest.TestCase):
         self.assertLessEqual({"situations.hanging", "lab.pacemaker.services.2_crash", "lab.setup.guests",
                               "lab.traffic.relay.guards.firewall"}, tests_with("slow_law"))
 
+    def test_a_newer_base_selects_no_more_than_a_page(self):
+        self.assertEqual(parts_for(".ci/passed"), {"law"})
+
     def test_a_change_selects_all_that_its_files_select(self):
         files = ("resource-agents/ring", "plugin/diskhbd/daemon.cpp", "plugin/quorum/lease/lease.cpp", "plugin/quorum/commands/quorum_verb.cpp",
                  "plugin/pacemaker/policy/attribute_policy.cpp", "diskhb/engine/node.cpp", "README.md", "new/file")
