@@ -34,9 +34,9 @@ direct I/O. The pages whose names end in .md are in _/usr/share/doc/diskhb_.
 
 *--json*
 	Prints JSON. All commands but *top* and *metrics* have this option, and _/usr/share/diskhb/schema_ describes each
-	output. Later versions may add members, but keep the existing ones unless _schema_version_ changes. After an upgrade,
-	a daemon lacks the new ones until its restart. Since many readers round large numbers, a time in nanoseconds is also
-	there as a string, in a member whose name ends in "\_text".
+	output. Later versions may add members, but keep the existing ones unless _schema_version_ changes or the changelog
+	names them. After an upgrade, a daemon lacks the new ones until its restart. Since many readers round large numbers,
+	a time in nanoseconds is also there as a string, in a member whose name ends in "\_text".
 
 *--config* _FILE_
 	The configuration, for commands that read it. Default: _/etc/diskhb/diskhb.toml_.
