@@ -8,7 +8,7 @@ if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
     option(CMAKE_UNITY_BUILD "Compile the sources of a target as one" ON)
     set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 endif()
-project(diskhb VERSION 0.7.0 DESCRIPTION "A cluster ring over a shared block volume" LANGUAGES C CXX)
+project(diskhb VERSION 0.7.1 DESCRIPTION "A cluster ring over a shared block volume" LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

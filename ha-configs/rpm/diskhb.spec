@@ -28,7 +28,7 @@
 %global reload_units [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 Name:           diskhb
-Version:        0.7.0
+Version:        0.7.1
 Release:        1%{?dist}
 Summary:        Corosync links and a quorum device over a shared disk
 License:        BSD-3-Clause
@@ -263,6 +263,9 @@ systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer 
 %doc %{documents}/examples/talk.cpp
 
 %changelog
+* Sat Jan 09 2027 diskhb maintainers <diskhb@example.org> - 0.7.1-1
+- See CHANGELOG.md in the manual.
+
 * Wed Jan 06 2027 diskhb maintainers <diskhb@example.org> - 0.7.0-1
 - See CHANGELOG.md in the manual.
 

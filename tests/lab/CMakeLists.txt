@@ -282,7 +282,6 @@ add_lab_test(PACEMAKER 600 pacemaker/test_pacemaker.py drill IN tools)
 add_lab_test(PACEMAKER 600 pacemaker/test_pacemaker.py last-node)
 add_lab_test(STREAMS 900 pacemaker/test_services.py 2 3 "2 odd" "2 bounce" "2 removal")
 add_lab_test(STREAMS 900 pacemaker/test_services.py "2 crash" IN law)
-add_lab_test(STREAMS 3600 pacemaker/test_services_upgrade.py standby owner stopped)
 add_lab_test(PACEMAKER 900 pacemaker/test_setup.py pcs crm)
 
 add_lab_test(STREAMS 3000 setup/test_changes.py "1 200 10")

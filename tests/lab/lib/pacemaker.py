@@ -133,12 +133,6 @@ class Pacemaker:
         """Waits for the end of the current transition. An action takes effect before Pacemaker has its result."""
         wait_until(lambda: self.is_idle(self.state()), 60, "Pacemaker to finish its actions", 0.3)
 
-    def standbys(self, node=None, check=True):
-        """{node: value} of the standbys that end with a reboot, as that of 0.6.0 does. Without `check`, a failed query finds none."""
-        done = (node or self.any_node()).run(["cibadmin", "--query", "--scope", "status"], check=check)
-        return {each.get("uname"): pair.get("value") for each in (xml.fromstring(done.stdout) if done.returncode == 0 else ())
-                for pair in each.findall(".//nvpair[@name='standby'][@value]")}
-
     def configure(self, *lines):
         """Applies configuration lines with crmsh in one step."""
         node = self.any_node()

@@ -27,7 +27,7 @@ FENCE = ('<primitive id="fence" class="stonith" type="fence_lab">'
          '<instance_attributes id="f"><nvpair id="f-h" name="pcmk_host_list" value="{}"/></instance_attributes></primitive>')
 FENCING = ('ping -c 1 -W 1 {gateway} >/dev/null || exit 1; request={folder}/$(uname -n)-$node-$$; : >"$request"; '
            'while [ -e "$request" ]; do sleep 0.05; done')
-FORGET = "rm -rf /run/*.pid /run/diskhb/* /run/diskhb-attributes /run/diskhb-standby /run/resource-agents/*; ip link delete dhb0 || true"
+FORGET = "rm -rf /run/*.pid /run/diskhb/* /run/diskhb-attributes /run/resource-agents/*; ip link delete dhb0 || true"
 
 
 def wait_status(node, pattern, timeout_s=30):
@@ -110,9 +110,6 @@ class ServiceLab(DefaultLab):
 
     def passive(self):
         return next(node for node in self.nodes if node is not self.active())
-
-    def standbys(self):
-        return self.pacemaker.standbys()
 
     def unserved_s(self, since):
         return sum(end - begin for begin, end in self.outages(since, time.time()))

@@ -2,7 +2,7 @@
 """The lab's stand-in for systemd. A node has a script as its systemctl, which starts the daemons through as_unit.
 
 A daemon that ends stays down, so that a test can kill it. There are two exceptions. diskhb-attributes runs as long as Pacemaker,
-and starts again after a crash. So does diskhb-standby on a node that has this program of 0.6.0.
+and starts again after a crash.
 After supervise(), the script only asks for a daemon, and a Unit of the test runs it.
 """
 import os
@@ -77,7 +77,7 @@ start() {
     case $1 in
         diskhbd | diskhb-quorumd | diskhb-copyd) start_daemon $1 /usr/sbin/$1 --config /etc/diskhb/diskhb.toml ;;
         diskhb-watch) start_daemon $1 diskhb watch --serve ;;
-        diskhb-attributes | diskhb-standby) start_beside $1 ;;
+        diskhb-attributes) start_beside $1 ;;
         corosync-qdevice) start diskhb-quorumd ;;
         corosync | pacemaker) echo "$1" >>STARTED ;;  # they run
     esac
@@ -85,7 +85,7 @@ start() {
 stop() {
     case $1 in
         diskhbd | diskhb-quorumd | diskhb-copyd | diskhb-watch) stop_daemon $1 ;;
-        diskhb-attributes | diskhb-standby)
+        diskhb-attributes)
             stop_beside $1
             [ $verb = restart ] || [ ! -e /run/lab-part-of ] || rm -rf /run/$1
             ;;
@@ -123,7 +123,7 @@ case $verb in
         done
         ;;
     # These two verbs are the lab's own.
-    pacemaker-runs) for unit in diskhb-attributes diskhb-standby; do start_beside $unit $units; done ;;
+    pacemaker-runs) start_beside diskhb-attributes $units ;;
     supervise)
         set -- $units
         (while [ -x /usr/sbin/$1 ]; do setpriv --bounding-set=CAPABILITIES --no-new-privs /usr/sbin/$1; sleep 1; done) &
@@ -162,7 +162,7 @@ def has_failed(node, name):
 
 
 def install_attributes(node):
-    """Like the package, this starts the unit if Pacemaker runs. A control and version 0.6.0 lack the program."""
+    """Like the package, this starts the unit if Pacemaker runs. A control lacks the program."""
     install(node)
     node.run(["ln", "-sf", node.lab.binary("bin/diskhb-attributes"), ATTRIBUTES])
     start_attributes(node)

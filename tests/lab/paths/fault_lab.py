@@ -18,9 +18,9 @@ AVOID = "avoid_faulty_network = true\n"
 PING_BYTES = 88  # of knet, with the UDP header, AES and SHA-256
 
 
-def reference_build():
+def reference_build(*release):
     """Folder of the programs of the release; None if they are not in the cache."""
-    done = subprocess.run([UPGRADE_BUILD, "--if-cached"], capture_output=True, text=True, check=False)
+    done = subprocess.run([UPGRADE_BUILD, "--if-cached", *release], capture_output=True, text=True, check=False)
     return done.stdout.strip() or None
 
 

@@ -5,7 +5,7 @@
 
 control: without diskhb. passive, active: without diskhb, but with a second network card in this mode of knet.
 Nms: each request to the volume takes this much longer, unless the volume is slow anyway.
-NODE: in a tuned row, these nodes run the diskhbd of version 0.6.0.
+NODE: in a tuned row, these nodes run the diskhbd of the release.
 """
 import json
 import sys

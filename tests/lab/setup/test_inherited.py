@@ -46,7 +46,7 @@ def body(lab, report):
     for node in lab.nodes:
         node.run(["dpkg-deb", "--extract", *glob.glob(f"{cache}/packages/diskhb_*.deb"), "/run/earlier"])
         use_programs(node, "/run/earlier/usr/*bin")
-    typed(first, "--version", says=r"0\.6\.0")
+    typed(first, "--version", says=r"0\.7\.0")
     lab.set_up("--quorum=last-man-standing")
     typed(first, "drill", "--seconds", "3", says="passed")
     before, losses = stored(lab), list(map(quorum_losses, lab.nodes))

@@ -60,7 +60,7 @@ def parse_arguments():
     parser.add_argument("--release", action="store_true", help="add the fixed lines that need the real Pacemaker or real services")
     parser.add_argument("--compare", action="store_true", help="require the simulator to agree with the real runs (default without lines)")
     parser.add_argument("--resume", action="store_true", help="also take the kept results of these programs, and judge them again")
-    parser.add_argument("--programs", choices=("0.6.0", "none"), help="judge that release; `none` judges a second control")
+    parser.add_argument("--programs", choices=("0.7.0", "none"), help="judge that release; `none` judges a second control")
     parser.add_argument("--new-controls", action="store_true", help="play the controls again, although their results are kept")
     parser.add_argument("--busy", action="store_true", help="other tests share the machine: a time that is barely missed is SLOW, and fails nothing")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), metavar="N", help="clusters or simulators side by side (default: one for each processor)")
