@@ -15,9 +15,6 @@ DISKHB=${DISKHB:-/usr/sbin/diskhb}
 # show this.
 name_state() { STATE=${HA_RSCTMP:-/run/resource-agents}/diskhb-${AGENT}-${OCF_RESOURCE_INSTANCE:-default}.state; }
 name_state
-# Has the reason why the resource is degraded, or an empty line. A new result of a monitor interrupts
-# Pacemaker too, so diskhb-attributes changes it only while Pacemaker is idle.
-RESULT=${DISKHB_RESULT_FOLDER:-/run/diskhb-attributes}/${OCF_RESOURCE_INSTANCE:-default}.result
 NEWLINE='
 '
 
@@ -25,12 +22,17 @@ is_called_by_pacemaker() {
     [ -n "${OCF_RESKEY_CRM_meta_on_node:-}" ]
 }
 
-# The recurring monitor of a sound resource ends here, since loading the shell functions costs many times
-# as much as the rest. Its parameters were checked at the start.
+# Pacemaker's recurring monitor of ring and quorum never asks diskhb. Each new result would interrupt
+# Pacemaker, most likely in a failover, and stay among its failed actions.
+is_recurring() {
+    [ "${OCF_RESKEY_CRM_meta_interval:-0}" != 0 ] && is_called_by_pacemaker
+}
+
+# That monitor ends here if it can, since loading the shell functions costs many times as much as the
+# rest. Its parameters were checked at the start.
 is_calm() {
-    [ "$AGENT" != copy ] && [ "${OCF_RESKEY_CRM_meta_interval:-0}" != 0 ] && is_called_by_pacemaker &&
-        [ -z "${OCF_TRACE_RA:-}${OCF_RESKEY_trace_ra:-}" ] && [ -e "$STATE" ] &&
-        [ -x "$DISKHB" ] && read -r monitor_reason 2>/dev/null <"$RESULT" && [ -z "$monitor_reason" ]
+    [ "$AGENT" != copy ] && is_recurring && [ -z "${OCF_TRACE_RA:-}${OCF_RESKEY_trace_ra:-}" ] &&
+        [ -e "$STATE" ] && [ -x "$DISKHB" ]
 }
 if [ "${1:-}" = monitor ] && is_calm; then
     exit 0
@@ -43,8 +45,6 @@ fi
 name_state # they may have set HA_RSCTMP
 : "${OCF_RESKEY_prefix:=diskhb}"
 : "${OCF_RESKEY_dampen:=5s}"
-# Some versions of the shell functions do not define this code (OCF resource agent API 1.1).
-: "${OCF_DEGRADED:=190}"
 
 is_pacemakers_probe() {
     ocf_is_probe && is_called_by_pacemaker
@@ -191,19 +191,11 @@ check_running() {
     check_alive
 }
 
+# A fault of the network or the storage is no failure of the resource: the attributes tell it.
 agent_monitor() {
     check_running
     # Only diskhb can refuse the parameters that a probe brings.
-    ! is_pacemakers_probe || gather_once
-    if ! { is_called_by_pacemaker && read -r monitor_reason 2>/dev/null <"$RESULT"; }; then
-        gather_once
-        monitor_reason=
-        ! is degraded 1 || monitor_reason=$(value_of reason | grep . || echo degraded)
-    fi
-    [ -n "$monitor_reason" ] || return "$OCF_SUCCESS"
-    # Not ocf_exit_reason, which would log an error at each monitor.
-    printf '%s%s\n' "${OCF_EXIT_REASON_PREFIX:-ocf-exit-reason:}" "$monitor_reason" >&2
-    return "$OCF_DEGRADED"
+    is_recurring || gather_once
 }
 
 usage() {

@@ -22,7 +22,6 @@ While the cluster has a resource ocf_diskhb_ring(7), the unit also cleans up aft
 
 - A failed start bans a resource from its node. So the unit runs *crm_resource --cleanup* for each start that has failed
   during the outage. Without STONITH, it cleans up failed stops too. Older failures stay.
-- It clears the degraded results of diskhb's agents.
 - It deletes a virtual IP that Pacemaker has given up, but that IPaddr2 has left on an interface that is down.
 
 # PRIVILEGES
@@ -36,18 +35,6 @@ to their accounts. CAP_NET_ADMIN deletes the virtual IP. The unit opens no IP so
 To do without it, run *systemctl mask --now diskhb-attributes*. The node then has no attributes and no cleanup, and
 its history lacks the fencings and the stopped resources. The ring also closes in some splits in which no partition
 has quorum, where it would have stayed open.
-
-# UPGRADE FROM 0.6.0
-
-The package stops the unit diskhb-standby, and starts this one. If that unit is masked, it masks this one instead.
-Drop-ins are not carried over.
-
-The unit removes what the standby of 0.6.0 has left in the CIB:
-
-- The transient attribute _standby_ of its own node, if that has the value "Y". While the node has no network and another
-  member can run the services, the standby stays.
-- The property _transition-delay_ in the set _diskhb-fencing_, if that has the value 400ms. This waits until Pacemaker is
-  idle, and no member is in such a standby.
 
 # SIGNALS
 
@@ -66,9 +53,6 @@ _/run/diskhb-attributes/memory_, _/run/diskhb-attributes/episodes_
 
 _/run/diskhb-attributes/needs-quorum_
 	Exists unless *no-quorum-policy* is *ignore*. Only then does a lack of quorum keep the ring open.
-
-_/run/diskhb-attributes/RESOURCE.result_
-	The reason why that resource is degraded, for its monitor.
 
 _/run/resource-agents/diskhb-AGENT-RESOURCE.state_
 	Exists while that resource is started.

@@ -22,7 +22,7 @@ Set the meta attribute *requires=nothing*, since a cluster without quorum may ne
 cluster has a _node-health-strategy_, also set *allow-unhealthy-nodes=true*.
 
 Pacemaker restarts a daemon that has ended or does not answer. While a device is lost or refused, or the lag exceeds
-*behind_max*, the monitor returns _degraded_, and Pacemaker restarts nothing.
+*behind_max*, _diskhb-copy-ready_ is 0, and Pacemaker restarts nothing.
 
 A stop of the resource ends this node's ring to the other site.
 
@@ -43,7 +43,7 @@ A change of any parameter but _behind_max_ and _dampen_ restarts diskhb-copyd.
 	The user that the daemon runs as. It must be able to read the send volume, and to write to the target.
 
 *behind_max* (10)
-	The lag in seconds above which the resource is degraded, 1 to 3600. The value 0 allows any lag.
+	The lag in seconds above which _diskhb-copy-ready_ is 0, 1 to 3600. The value 0 allows any lag.
 
 *prefix* (diskhb-copy)
 	The start of the attributes' names, as in ocf_diskhb_ring(7).

@@ -17,8 +17,8 @@ interval=10s timeout=20s++
 This agent shows Pacemaker the state of the quorum disk. *diskhb setup --quorum*=_MODE_ creates it as a clone on all nodes. It
 only reports, so its start and stop do not affect diskhb-quorumd(8).
 
-While a volume is lost or the daemon does not answer, the monitor returns _degraded_. Pacemaker shows this, and restarts
-nothing. ocf_diskhb_ring(7) has the exit codes, and says when the attributes are written.
+A lost volume, or a daemon that does not answer, shows in the attributes, and not as a failed action.
+ocf_diskhb_ring(7) has the exit codes, and says when the attributes are written.
 
 If the cluster has a _node-health-strategy_, set the meta attribute *allow-unhealthy-nodes=true* on the clone, so that
 an unhealthy node keeps its attributes.

@@ -18,8 +18,8 @@ This agent shows Pacemaker whether a node reaches the others over the network, a
 through a shared volume. *diskhb setup* creates it as a clone on all nodes. It only reports, so its start and stop do
 not affect the ring.
 
-While the cluster runs on the ring alone, has no spare link, or has a node that reads late, the monitor returns
-_degraded_. Pacemaker shows this, and restarts nothing.
+A fault of the network or of the ring shows in the attributes, and not as a failed action. Pacemaker's recurring monitor
+checks only that the resource is started and diskhb is installed. A start and a probe also ask diskhb.
 
 # PARAMETERS
 
@@ -38,8 +38,9 @@ the old attributes stay.
 
 *health* (false)
 	Whether to set _#health-PREFIX_, on which _node-health-strategy_ acts. It is red on an isolated node without quorum,
-	yellow while the resource is degraded, and otherwise green. First set the meta attribute
-	*allow-unhealthy-nodes=true* on the clone, or all resources start and stop in a loop on an unhealthy node.
+	yellow while the cluster runs on the ring alone, has no spare link, or has a node that reads late, and otherwise green.
+	First set the meta attribute *allow-unhealthy-nodes=true* on the clone, or all resources start and stop in a loop on an
+	unhealthy node.
 
 *follow* (false)
 	Has no effect. The key *services* of diskhb.toml(5) decides whether services leave a node without network.
@@ -54,6 +55,9 @@ the old attributes stay.
 
 diskhb-attributes(8) writes these while the resource is started. A change would interrupt Pacemaker, so most changes wait
 until Pacemaker is idle. A node that has just started has no attributes yet, and a drill changes none.
+
+If the values cannot be read for 30 s, as when _interface_ names no ring, that unit deletes all but _diskhb-cut-off_ until
+they can. Its journal has the reason.
 
 *diskhb-verdict*
 	The state of this node in one word: _ok_, _network-lost_, _storage-lost_, _isolated_ if it has lost both,
@@ -87,8 +91,8 @@ until Pacemaker is idle. A node that has just started has no attributes yet, and
 
 # EXIT STATUS
 
-[[ *0*, *190*
-:< The resource is healthy, or degraded.
+[[ *0*
+:< The resource is started.
 |  *1*
 :  Corosync does not answer, or a started resource fails a probe.
 |  *2*

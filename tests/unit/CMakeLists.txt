@@ -38,7 +38,7 @@ set(single_threaded
     net/ip_prefix_test.cpp net/packet_test.cpp net/ports_test.cpp
     net/address_manager_test.cpp net/host_tables_test.cpp sensor/reading_plan_test.cpp
     pacemaker/action_episodes_test.cpp pacemaker/agents_test.cpp pacemaker/attribute_policy_test.cpp
-    pacemaker/history_test.cpp pacemaker/leftovers_test.cpp pacemaker/nodes_test.cpp pacemaker/stop_episodes_test.cpp
+    pacemaker/history_test.cpp pacemaker/nodes_test.cpp pacemaker/stop_episodes_test.cpp
     quorum/quorum_status_test.cpp
     quorum/quorum_config_test.cpp
     quorum/lease/lease_change_conflict_test.cpp quorum/lease/lease_change_test.cpp

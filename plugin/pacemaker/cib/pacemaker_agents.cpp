@@ -12,20 +12,9 @@
 namespace diskhb::pacemaker {
 namespace {
 
-constexpr const char* degraded_failure =
-    "lrm_rsc_op[@rc-code='190'][contains(@id,'_last_failure_')]";
-
 std::string agents_history(std::uint32_t node_id) {
     return fmt::format("/cib/status/node_state[@id='{}']/lrm/*/lrm_resource[@provider='diskhb']",
                        node_id);
-}
-
-// The results of one recurring monitor share their call.
-std::string sound_again() {
-    return fmt::format(
-        "lrm_rsc_op[@interval>0][@rc-code='0'][@call-id>../{0}/@call-id or "
-        "@call-id=../{0}/@call-id and @last-rc-change>../{0}/@last-rc-change]",
-        degraded_failure);
 }
 
 xml_node without_reference(const xml_node& element) {
@@ -122,11 +111,6 @@ void add_history(const xml_node& history, agent_resource& resource) {
          history.values("lrm_rsc_op[@interval>0][not(contains(@id,'_last_failure_'))]/@interval")) {
         resource.agent.interval = std::chrono::milliseconds(std::strtoll(ms.c_str(), nullptr, 10));
     }
-    for (const xml_node& degraded :
-         history.all(fmt::format("self::*[not({})]/lrm_rsc_op[@rc-code='190']", sound_again()))) {
-        resource.agent.result =
-            degraded["exit-reason"].empty() ? "degraded" : degraded["exit-reason"];
-    }
 }
 
 std::optional<agent_resource> resource_of(const xml_node& primitive, std::uint32_t node_id) {
@@ -196,18 +180,6 @@ value_map written_attributes(const xml_node& cib, std::uint32_t node_id, agent_k
         }
     }
     return written;
-}
-
-std::vector<degraded_result> former_degraded_results(const xml_node& cib, std::uint32_t node_id) {
-    const auto path = fmt::format("{}[{}]", agents_history(node_id), sound_again());
-    std::vector<degraded_result> found;
-    for (const xml_node& each : cib.all(path)) {
-        // The request tests again whether it is over.
-        found.push_back(
-            {each["id"], fmt::format("{}[@id='{}']/{}", path, each["id"], degraded_failure),
-             each.has("lrm_rsc_op[@rc-code='190'][not(contains(@id,'_last_failure_'))]")});
-    }
-    return found;
 }
 
 }  // namespace diskhb::pacemaker

@@ -23,12 +23,4 @@ std::vector<agent_resource> agent_resources_in(const xml_node& cib, std::uint32_
 value_map written_attributes(const xml_node& cib, std::uint32_t node_id, agent_kind kind,
                              const std::string& prefix);
 
-// Pacemaker lists it as a failed action, although a later monitor of our agent has succeeded.
-struct degraded_result {
-    std::string resource;
-    std::string xpath;
-    bool is_of_probe = false;  // the only record that the resource runs, so it cannot just go
-};
-std::vector<degraded_result> former_degraded_results(const xml_node& cib, std::uint32_t node_id);
-
 }  // namespace diskhb::pacemaker

@@ -100,11 +100,4 @@ bool is_in_standby(const xml_node& cib, std::uint32_t node_id) {
                     node_id, true_standby));
 }
 
-std::string our_standby_xpath(std::uint32_t node_id) {
-    return fmt::format(
-        "/cib/status/node_state[@id='{}']/transient_attributes/*/"
-        "nvpair[@name='standby'][@value='{}']",
-        node_id, our_standby);
-}
-
 }  // namespace diskhb::pacemaker

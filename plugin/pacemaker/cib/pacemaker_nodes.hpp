@@ -11,10 +11,6 @@
 
 namespace diskhb::pacemaker {
 
-// The value of a standby that version 0.6.0 has set. Pacemaker takes it for true, and no tool
-// writes it, so an administrator who sets the attribute takes it over.
-inline constexpr const char* our_standby = "Y";
-
 // Whether STONITH is enabled.
 bool can_fence(const xml_node& state);
 
@@ -29,9 +25,7 @@ std::map<std::uint32_t, std::string> node_names_in(const xml_node& cib);
 // Those of Corosync.
 std::set<std::uint32_t> members_in(const xml_node& cib);
 
-// By anybody.
 bool is_in_standby(const xml_node& cib, std::uint32_t node_id);
-std::string our_standby_xpath(std::uint32_t node_id);
 
 // Whether any set of properties has no-quorum-policy=ignore, whatever its rule.
 bool ignores_quorum(const xml_node& cib);

@@ -16,7 +16,7 @@ bool is_alarm(const std::string& name, const std::string& value) {
 }
 
 // Replaces what is no news by the value that Pacemaker has.
-void drop_noise(value_map& reading, const agent_in_cib& agent) {
+void drop_noise(value_map& reading, const agent_in_cib& agent, bool was_degraded) {
     const auto keep_written = [&](const char* name) {
         reading[name] = value_of(agent.written, name);
     };
@@ -27,7 +27,7 @@ void drop_noise(value_map& reading, const agent_in_cib& agent) {
             }
         }
         // The ring's verdict allows for maintenance by itself.
-        if (agent.kind != agent_kind::ring && agent.result.empty()) {
+        if (agent.kind != agent_kind::ring && !was_degraded) {
             reading["degraded"] = "0";
         }
     }
@@ -62,17 +62,17 @@ bool is_same_change(const std::string& name, const std::string& former, const st
 std::vector<agent_event> attribute_policy::take(value_map reading, const agent_in_cib& agent,
                                                 time now) {
     read_at_ = now;
-    has_failed_ = !reading.contains("degraded");
-    if (has_failed_) {
+    if (!reading.contains("degraded")) {
+        failing_since_ = failing_since_.value_or(now);
         seen_.clear();
         return {};
     }
+    failing_since_.reset();
     if (news_.empty()) {  // a new process goes on where the last one has stopped
         news_ = agent.written;
-        news_["degraded"] = agent.result.empty() ? "0" : "1";
-        news_["reason"] = agent.result;
+        news_["degraded"] = value_of(agent.written, "ready") == "0" ? "1" : "0";
     }
-    drop_noise(reading, agent);
+    drop_noise(reading, agent, news_.at("degraded") == "1");
     const value_map former_news = news_;
     for (const auto& [name, value] : reading) {
         auto& seen = seen_.try_emplace(name, dated_value{value, now}).first->second;
@@ -132,7 +132,6 @@ agent_decision attribute_policy::step(const agent_in_cib& agent, agent_situation
         }
     }
     decision.needs_reading = situation.is_active && age >= interval;
-    decide_result(agent, situation.is_idle, decision);
     return decision;
 }
 
@@ -156,6 +155,9 @@ std::string attribute_policy::wanted(const std::string& name, const agent_in_cib
     }
     if (name == "cut-off") {
         return "0";
+    }
+    if (failing_since_ && read_at_ >= *failing_since_ + failure_patience) {
+        return "";
     }
     return seen_.contains(name) ? seen_.at(name).value : value_of(agent.written, name);
 }
@@ -190,21 +192,6 @@ attribute_policy::timing attribute_policy::timing_of(const std::string& name,
         return timing::when_idle;
     }
     return timing::when_steady;
-}
-
-void attribute_policy::decide_result(const agent_in_cib& agent, bool is_idle,
-                                     agent_decision& decision) const {
-    std::optional<std::string> result = agent.interval ? agent.result : "";
-    if (has_failed_) {
-        result.reset();
-    } else if (!news_.empty()) {
-        result = value_of(news_, "degraded") == "1" ? value_of(news_, "reason") : "";
-    }
-    // Pacemaker expects the first result of a monitor, and hears of no new reason.
-    const bool would_interrupt =
-        agent.interval && (!result || result->empty() != agent.result.empty());
-    decision.needs_idle |= would_interrupt;
-    decision.result = would_interrupt && !is_idle ? agent.result : result;
 }
 
 bool attribute_policy::has_lasted(const std::string& name, time duration) const {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// When the node attributes of one agent are written, and what its monitor returns. After each new
-// attribute or result, Pacemaker orders nothing until all running actions have ended. So both wait
-// until it is idle. A pure state machine; not thread-safe.
+// When the node attributes of one agent are written. After each new attribute, Pacemaker orders
+// nothing until all running actions have ended. So most wait until it is idle. A pure state
+// machine; not thread-safe.
 #pragma once
 
 #include <chrono>
@@ -20,8 +20,7 @@ struct agent_in_cib {
     bool has_health = false;
     std::set<std::string> in_rules{};  // the values by which the owner places resources
     std::optional<std::chrono::milliseconds> interval{};  // of its monitor, while that runs
-    std::string result{};  // why the last monitor was degraded; empty if it was not
-    value_map written{};   // its attributes, by the names of their values
+    value_map written{};  // its attributes, by the names of their values
 };
 
 struct agent_situation {
@@ -38,8 +37,6 @@ struct attribute_write {
 
 struct agent_decision {
     std::vector<attribute_write> writes;
-    // As agent_in_cib::result. Unset if the monitor must ask diskhb itself, to tell the error.
-    std::optional<std::string> result;
     bool needs_reading = false;
     bool needs_idle = false;
 };
@@ -53,9 +50,11 @@ class attribute_policy {
     static constexpr std::chrono::seconds changing_interval{1};
     static constexpr std::chrono::seconds close_watch{5};
     static constexpr std::chrono::milliseconds reading_lasts{1500};
-    // A longer dampening delays only the attributes, and neither the journal nor the result.
+    // A longer dampening delays only the attributes, and not the journal.
     static constexpr std::chrono::seconds news_wait_most{5};
     static constexpr std::chrono::seconds send_again_after{10};
+    // The attributes go when diskhb has failed for so long, since they may be false by then.
+    static constexpr std::chrono::seconds failure_patience{30};
 
     // Takes the values that diskhb has printed; none if it has failed.
     std::vector<agent_event> take(value_map reading, const agent_in_cib& agent, time now);
@@ -75,7 +74,6 @@ class attribute_policy {
                        agent_situation situation) const;
     timing timing_of(const std::string& name, const std::string& value,
                      const agent_in_cib& agent) const;
-    void decide_result(const agent_in_cib& agent, bool is_idle, agent_decision& decision) const;
     bool has_lasted(const std::string& name, time duration) const;
 
     std::map<std::string, dated_value> seen_;  // since when
@@ -83,7 +81,7 @@ class attribute_policy {
     value_map news_;                           // the values that the journal has been told
     std::optional<time> read_at_;
     std::chrono::milliseconds dampen_{0};
-    bool has_failed_ = false;
+    std::optional<time> failing_since_;
     time watched_until_{0};
 };
 

@@ -4,8 +4,6 @@
 #include <fmt/format.h>
 
 #include "base/printable.hpp"
-#include "plugin/pacemaker/cib/pacemaker_nodes.hpp"
-#include "plugin/pacemaker/cib/xml.hpp"
 #include "plugin/pacemaker/findings/cib.hpp"
 
 namespace diskhb::pacemaker {
@@ -50,12 +48,6 @@ std::vector<plan::setup_action> delete_agents(const plan::plan_facts& input, boo
     }
     if (is_all && agents.has_admission) {
         remove(fmt::format("//constraints/*[@id='{}']", admission_id));
-    }
-    // A standby of version 0.6.0, whose node may run no unit that would end it.
-    if (const auto ours = fmt::format(
-            "//transient_attributes/*/nvpair[@name='standby'][@value='{}']", our_standby);
-        is_all && xml_node(input.pacemaker.cib).has(ours)) {
-        remove(ours);
     }
     return actions;
 }

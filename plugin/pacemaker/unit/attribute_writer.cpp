@@ -9,9 +9,7 @@
 #include "base/printable.hpp"
 #include "diskhb/copy.hpp"
 #include "plugin/daemon/process.hpp"
-#include "plugin/host/file.hpp"
 #include "plugin/host/network_record.hpp"
-#include "plugin/pacemaker/unit/agent_files.hpp"
 
 namespace diskhb::pacemaker {
 namespace {
@@ -19,6 +17,14 @@ namespace {
 // diskhb waits 5 s for Corosync, and as long for a daemon.
 constexpr std::chrono::seconds reading_timeout{20};
 constexpr std::chrono::seconds write_patience{1};
+
+// The agent keeps this file (diskhb-attributes(8), "FILES").
+bool is_started(const agent_resource& resource) {
+    std::error_code error;
+    return std::filesystem::exists(fmt::format("/run/resource-agents/diskhb-{}-{}.state",
+                                               name_of(resource.agent.kind), resource.instance),
+                                   error);
+}
 
 // spdlog has no priority "notice".
 void log_as_agent(spdlog::logger& log, agent_kind kind, const agent_event& event) {
@@ -108,30 +114,30 @@ bool attribute_writer::step(attribute_set& set, bool is_idle) {
     }
     const auto decision = set.policy.step(set.agent, situation, this_moment());
     std::ranges::for_each(decision.writes, [this](const auto& each) { write(each); });
-    for (const agent_resource& each : set.resources) {
-        leave_result(each.instance, decision.result);
-    }
     if (decision.needs_reading && !set.reading) {
         set.reading.emplace(loop_, set.resources.front().command, reading_timeout);
     }
     return decision.needs_idle;
 }
 
-// A standby stops the agents, but the attributes stay, so that its end need not wait for them. Only
-// a standby of version 0.6.0 leaves diskhb-copyd running.
+// A standby stops the agents, but the attributes stay, so that its end need not wait for them. The
+// exception is the copy, whose daemon has ended with its agent.
 bool attribute_writer::is_active(const attribute_set& set) const {
     if (is_started(set.resources.front())) {
         return true;
     }
-    const bool stands_by = set.agent.kind == agent_kind::copy ? view_.latest().is_in_our_standby
-                                                              : view_.latest().is_in_standby;
+    const bool stands_by = set.agent.kind != agent_kind::copy && view_.latest().is_in_standby;
     return stands_by && !set.agent.written.empty();
 }
 
-// The monitor tells why diskhb has failed, since it then runs that itself.
 void attribute_writer::take_reading(attribute_set& set) {
     const auto result = set.reading ? set.reading->finish() : daemon::program_result();
     set.reading.reset();
+    if (std::exchange(set.problem, result.problem) != result.problem && !result.problem.empty()) {
+        log_.warn("the attributes of {} are not known, and are deleted if that lasts: {}: {}",
+                  set.resources.front().instance,
+                  daemon::command_line(set.resources.front().command), printable(result.problem));
+    }
     const auto values = values_in(result.problem.empty() ? result.output : "");
     for (const agent_event& event : set.policy.take(values, set.agent, this_moment())) {
         log_as_agent(log_, set.agent.kind, event);
@@ -158,21 +164,6 @@ void attribute_writer::collect_writes() {
                 "attrd_updater has failed, so the node attributes are out of date for now: {}",
                 problem);
         }
-    }
-}
-
-void attribute_writer::leave_result(const std::string& instance,
-                                    const std::optional<std::string>& result) {
-    const auto [left, is_new] = results_.try_emplace(instance);
-    if (std::exchange(left->second, result) == result && !is_new) {
-        return;
-    }
-    const auto problem = result ? cli::write_record(result_path(instance), *result) : "";
-    if (!problem.empty()) {
-        log_.warn("the monitor of {} cannot wait until Pacemaker is idle: {}", instance, problem);
-    }
-    if (std::error_code error; !result || !problem.empty()) {
-        std::filesystem::remove(result_path(instance), error);
     }
 }
 

@@ -28,6 +28,7 @@ class attribute_writer {
         agent_in_cib agent;
         attribute_policy policy;
         std::optional<tool_run> reading;
+        std::string problem;  // of the last reading
     };
 
     void follow_configuration();
@@ -37,7 +38,6 @@ class attribute_writer {
     void take_reading(attribute_set& set);
     void write(const attribute_write& order);
     void collect_writes();
-    void leave_result(const std::string& instance, const std::optional<std::string>& result);
 
     boost::asio::io_context& loop_;
     spdlog::logger& log_;
@@ -50,7 +50,6 @@ class attribute_writer {
     std::list<tool_run> writes_;
     moment written_at_{0};
     std::string write_problem_;
-    std::map<std::string, std::optional<std::string>> results_;  // in the files, by instance
 };
 
 }  // namespace diskhb::pacemaker

@@ -15,8 +15,7 @@
 #include "plugin/pacemaker/unit/action_reporter.hpp"
 #include "plugin/pacemaker/unit/address_sweeper.hpp"
 #include "plugin/pacemaker/unit/attribute_writer.hpp"
-#include "plugin/pacemaker/unit/leftover_remover.hpp"
-#include "plugin/pacemaker/unit/result_cleaner.hpp"
+#include "plugin/pacemaker/unit/outage_cleaner.hpp"
 
 namespace diskhb::pacemaker {
 namespace {
@@ -53,8 +52,7 @@ class attributes_unit {
           cleaner_(loop_, log),
           addresses_(log),
           attributes_(loop_, log, view_),
-          reporter_(loop_, log, view_),
-          leftovers_(log) {}
+          reporter_(loop_, log, view_) {}
 
     // Returns when another program has taken the place of this one, and that is safe.
     void run() {
@@ -95,10 +93,8 @@ class attributes_unit {
         if (diskhbd_ && (has_cib_changed || outlook_.is_cut_off || addresses_.is_watching())) {
             addresses_.step(view_);
         }
-        cleaner_.step(view_, outlook_.nodes_on_ring, is_calm());
-        const diskhbd_link* const diskhbd = diskhbd_ ? &*diskhbd_ : nullptr;
-        reporter_.step(diskhbd);
-        leftovers_.step(view_, diskhbd);
+        cleaner_.step(view_, outlook_.nodes_on_ring);
+        reporter_.step(diskhbd_ ? &*diskhbd_ : nullptr);
     }
 
     void follow_configuration() {
@@ -145,11 +141,10 @@ class attributes_unit {
     spdlog::logger& log_;
     boost::asio::io_context loop_;  // only collects the programs and calls that have ended
     pacemaker_view view_{loop_};
-    result_cleaner cleaner_;
+    outage_cleaner cleaner_;
     address_sweeper addresses_;
     attribute_writer attributes_;
     action_reporter reporter_;
-    leftover_remover leftovers_;
     std::optional<std::string> socket_;
     std::optional<diskhbd_link> diskhbd_;  // while the cluster has the resource
     paths::network_outlook outlook_;

@@ -25,11 +25,6 @@ unsigned long changes_at_query = 0;
 
 cib_t* as_cib(void* cib) { return static_cast<cib_t*>(cib); }
 
-std::string problem_of(int result) {
-    ++changes;  // the notification may come after the next query is wanted
-    return result == pcmk_ok ? "" : pcmk_strerror(result);
-}
-
 }  // namespace
 
 // This loads the schemas, and stops the libraries from logging to syslog and stderr.
@@ -75,13 +70,6 @@ std::optional<std::string> cib_connection::query() {
     return reinterpret_cast<const char*>(xmlBufferContent(text.get()));
 }
 
-std::string cib_connection::remove(const std::string& xpath) {
-    const int result = is_open() ? as_cib(cib_)->cmds->remove(as_cib(cib_), xpath.c_str(), nullptr,
-                                                              int{cib_xpath} | int{cib_sync_call})
-                                 : -ENOTCONN;
-    return problem_of(result == -ENXIO ? pcmk_ok : result);
-}
-
 bool cib_connection::is_open() const {
     return cib_ != nullptr && as_cib(cib_)->state != cib_disconnected;
 }
@@ -90,11 +78,8 @@ bool cib_connection::open() {
     close();
     cib_t* const cib = cib_new();
     cib_ = cib;
-    const bool follows = use_ == cib_use::follow_and_change;
-    int result = cib == nullptr
-                     ? -ENOMEM
-                     : cib->cmds->signon(cib, program_, follows ? cib_command : cib_query);
-    if (result == pcmk_ok && follows) {
+    int result = cib == nullptr ? -ENOMEM : cib->cmds->signon(cib, program_, cib_query);
+    if (result == pcmk_ok && use_ == cib_use::follow) {
         cib->call_timeout = call_timeout_s;
         result = cib->cmds->add_notify_callback(cib, "cib_diff_notify",
                                                 [](const char*, xmlNode*) { ++changes; });

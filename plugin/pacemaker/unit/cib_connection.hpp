@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The local CIB, through Pacemaker's library, with a subscription to its changes. A process has one
 // of these, on its main thread, since the library's callback carries no pointer.
+//
+// The connection can only read. From 2.1.7 on, Pacemaker elects a new DC whenever a client that it
+// does not know changes the status section.
 #pragma once
 
 #include <chrono>
@@ -9,7 +12,7 @@
 
 namespace diskhb::pacemaker {
 
-enum class cib_use { one_query, follow_and_change };
+enum class cib_use { one_query, follow };
 
 class cib_connection {
   public:
@@ -26,8 +29,6 @@ class cib_connection {
     // Connects if necessary. Unset if Pacemaker does not answer; problem() then says why.
     std::optional<std::string> query();
     const std::string& problem() const noexcept { return problem_; }
-    // Returns the problem, if any. It is none if the XPath finds nothing.
-    std::string remove(const std::string& xpath);
 
   private:
     bool is_open() const;

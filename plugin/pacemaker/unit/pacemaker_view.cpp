@@ -59,13 +59,8 @@ bool pacemaker_view::renew() {
     }
     is_known_ = own_id_ != 0 && cib.has("/cib/configuration");
     if (is_known_) {
-        latest_ = {cib,
-                   agent_resources_in(cib, own_id_),
-                   is_in_standby(cib, own_id_),
-                   cib.has(our_standby_xpath(own_id_)),
-                   virtual_addresses_in(cib),
-                   former_degraded_results(cib, own_id_),
-                   latest_.number + 1};
+        latest_ = {cib, agent_resources_in(cib, own_id_), is_in_standby(cib, own_id_),
+                   virtual_addresses_in(cib), latest_.number + 1};
     }
     return is_known_;
 }

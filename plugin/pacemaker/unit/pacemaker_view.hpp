@@ -16,11 +16,9 @@ class pacemaker_view {
     struct snapshot {
         xml_node cib{""};
         std::vector<agent_resource> agents{};
-        bool is_in_standby = false;  // this node, by anybody
-        bool is_in_our_standby = false;
+        bool is_in_standby = false;  // this node
         std::multimap<std::string, std::string> virtual_addresses{};
-        std::vector<degraded_result> degraded{};  // on this node
-        unsigned long number = 0;                 // of the query
+        unsigned long number = 0;  // of the query
     };
 
     explicit pacemaker_view(boost::asio::io_context& loop) : loop_(loop), idle_(loop) {}
@@ -40,13 +38,13 @@ class pacemaker_view {
     bool is_idle() { return idle_.ask(latest_.cib, own_id_); }
     bool is_asking() const noexcept { return id_run_ || state_run_ || idle_.is_open(); }
     std::uint32_t own_id() const noexcept { return own_id_; }
-    cib_connection& connection() noexcept { return connection_; }
+    const cib_connection& connection() const noexcept { return connection_; }
 
   private:
     bool renew();
 
     boost::asio::io_context& loop_;
-    cib_connection connection_{"diskhb-attributes", cib_use::follow_and_change};
+    cib_connection connection_{"diskhb-attributes", cib_use::follow};
     snapshot latest_;
     std::optional<xml_node> state_;
     std::optional<tool_run> state_run_;

@@ -103,14 +103,12 @@ class Story:
         wait_until(lambda: journal.of(NETWORK_LOST), PATIENCE_S, "the journal", 0.3)
         time.sleep(2 * (DAMPEN_S + INTERVAL_S))
         self.report.check(self.writes() == before, f"while Pacemaker is busy, the unit has written {self.writes()[len(before):]}")
-        self.report.check(not self.pacemaker.failures(), f"while Pacemaker is busy, a monitor has a new result: {self.pacemaker.failures()}")
         self.make_idle()
         self.wait("network", "0")
-        wait_until(lambda: len(self.pacemaker.failures()) == 2, PATIENCE_S, "both monitors to be degraded", 0.5)
         self.first.run(["attrd_updater", "--refresh"])
         self.lab.heal("all")
         self.wait("network", "1")
-        wait_until(lambda: not self.pacemaker.failures(), PATIENCE_S, "the failed actions to go", 0.5)
+        self.report.check(not self.pacemaker.failures(), f"failed actions: {self.pacemaker.failures()}")
         told = journal.of(NETWORK_LOST), journal.of(NETWORK_BACK)
         self.report.check(told == ([("3", "diskhb-ring")], [("5", "diskhb-ring")]), f"the journal has {told}")
         wait_until(lambda: ("network-back", "n2") in self.pacemaker.alerts(), PATIENCE_S, "the alert that the network of n2 is back", 0.3)
@@ -149,6 +147,18 @@ class Story:
         self.report.check(len(set(switches)) == len(switches), f"the unit has waited for a tool: {switches}")
         systemd.restart_attributes(self.first)
 
+    def values_are_unknown(self):
+        self.report.step("diskhb keeps failing for the unit of n1, as if its ring did not exist")
+        script = '#!/bin/sh\nexec /usr/sbin/diskhb "$@" --ring=dhb9\n'
+        self.first.run(["sh", "-ec", 'mkdir /run/failing; printf %s "$0" >"$1"; chmod 755 "$1"', script, "/run/failing/diskhb"])
+        systemd.restart_attributes(self.first, "PATH=/run/failing:$PATH")
+        wait_until(lambda: list(self.pacemaker.written_attributes("diskhb-verdict")) == ["n2"], 2 * PATIENCE_S, "the attributes of n1 to go", 1)
+        told = re.findall(r"warning: the attributes of diskhb-ring are not known.*dhb9", self.first.log_text(systemd.ATTRIBUTES_LOG))
+        self.report.check(len(told) == 1, f"the unit has told {told}")
+        self.report.check(not self.pacemaker.failures(), f"failed actions: {self.pacemaker.failures()}")
+        systemd.restart_attributes(self.first)
+        self.wait("verdict", "ok")
+
     def end(self):
         self.report.step("the clone is stopped")
         self.first.run(["crm_resource", "--resource", "diskhb-ring", "--meta", "--set-parameter", "target-role", "--parameter-value", "Stopped"])
@@ -158,7 +168,8 @@ class Story:
 
 def body(lab, report):
     story = Story(lab, report)
-    for part in (story.begin, story.standby_writes_nothing, story.news_wait, story.alarm_goes_at_once, story.tools_hang, story.end):
+    for part in (story.begin, story.standby_writes_nothing, story.news_wait, story.alarm_goes_at_once, story.tools_hang, story.values_are_unknown,
+                 story.end):
         part()
 
 

@@ -21,7 +21,7 @@ BEHIND_MAX_S = 4
 RING_OPTIONS = 'io = "posix"\nread_deadline_ms = 2000\n'
 SLACK_S = 10
 LIMIT_S = BEHIND_MAX_S + INTERVAL_S + DAMPEN_S + SLACK_S
-DEGRADED, FAILED = 190, 1
+FAILED = 1
 COPY = (f"ocf:diskhb:copy params dampen={DAMPEN_S}s behind_max={BEHIND_MAX_S} user=root"
         f" meta requires=nothing op monitor interval={INTERVAL_S}s timeout=20s")
 
@@ -234,12 +234,12 @@ def body(lab, report):
     cluster.check_calm("no copy on n1")
 
     report.step("the way to the other arrays hangs")
-    before = cluster.pids()
+    before, failed = cluster.pids(), pacemaker.failures()
     lab.cut_far()
     cluster.wait_ready(cluster.names, "0")
-    report.measured("the monitor says", cluster.wait_failure("n1", DEGRADED))
     cluster.wait_alerts(*(("copy-lost", name) for name in cluster.names))
     cluster.check_same_copies(before, "hanging target")
+    report.check(pacemaker.failures().items() <= failed.items(), f"the hanging target has brought failed actions: {pacemaker.failures()}")
 
     report.step("the copy of n1 is stopped meanwhile")
     cluster.take_away(n1)

@@ -78,7 +78,7 @@ def maintain(lab, report, pacemaker, volume):
                             r"|Setting diskhb-(?:storage|spare|quorum-ready)\b.* -> 0", node.log_text(LOG))
                  for node in lab.nodes])
     wait_attributes(pacemaker, {"verdict": "ok", "spare": "1", "quorum-ready": "1"})
-    wait_until(lambda: not pacemaker.failures(), 60, "the agents to clear what the move has caused", 0.5)
+    report.check(not pacemaker.failures(), f"the move has caused failed actions: {pacemaker.failures()}")
     report.step("maintenance; the volume is unmapped")
     before = alarms()
     for node in lab.nodes:

@@ -23,6 +23,7 @@ import config
 from pacemaker import LOG, Pacemaker
 from sandbox import wait_until
 from scenario import detection_ms, run, settle
+from systemd import ATTRIBUTES_LOG
 
 INTERVAL_S = 2
 DAMPEN_S = 2
@@ -30,7 +31,7 @@ DAMPEN_S = 2
 SLACK_S = 50
 WELL = {"verdict": "ok", "storage": "1", "network": "1", "on-ring": "0", "spare": "1", "peers": "2"}
 ALL = ("n1", "n2", "n3")
-DEGRADED, NOT_PERMITTED, NOT_INSTALLED = 190, 4, 5
+NOT_PERMITTED, NOT_INSTALLED = 4, 5
 
 
 class Cluster:
@@ -91,11 +92,12 @@ class Cluster:
         return wait_until(shown, limit_s, f"the agent on {node} to be shown with code {code}", 0.5)[0]
 
     def check_calm(self, what, starts):
-        """Checks that no node left, none was fenced, and only the expected starts happened."""
+        """Checks that no node left, none was fenced, no action failed, and only the expected starts happened."""
         for node in self.lab.nodes:
             self.report.check(node.members() == [1, 2, 3], f"{what}: a node left, says {node.name}")
             self.report.check(node.is_quorate(), f"{what}: {node.name} lost quorum")
         self.report.check(not self.pacemaker.fenced(), f"{what}: fenced {self.pacemaker.fenced()}")
+        self.report.check(not self.pacemaker.failures(), f"{what}: failed actions {self.pacemaker.failures()}")
         now = {name: self.pacemaker.starts(name) for name in starts}
         self.report.check(now == starts, f"{what}: started {now}, not {starts}")
 
@@ -133,7 +135,6 @@ def network_of_one(cluster):
                                 "n1": {"verdict": "ok", "network": "1", "on-ring": "1"},
                                 "n2": {"verdict": "ok", "network": "1", "on-ring": "1"}})
     wait_until(lambda: pacemaker.where("web") not in ([], ["n3"]), 15, "web to leave n3", 0.3)
-    report.measured("n3 cut: its monitor says", cluster.wait_failure("n3", DEGRADED))
     report.check(pacemaker.where("store") == ["n2"], "store has moved")
     cluster.check_calm("n3 cut", expected)
     cluster.wait_alerts(told, ("network-lost", "n3"), ("on-ring", "n1"), ("on-ring", "n2"),
@@ -144,7 +145,6 @@ def network_of_one(cluster):
     lab.heal("n3")
     cluster.wait_for("n3 healed", {name: dict(WELL) for name in ALL}, cluster.limit_s + 10)
     cluster.wait_where("web", "n3")
-    wait_until(lambda: not pacemaker.failures(), SLACK_S, "the failed actions to be cleared", 0.5)
     pacemaker.wait_idle()
     cluster.check_calm("n3 healed", expected)
     cluster.wait_alerts(told, ("network-back", "n3"), ("off-ring", "n1"), ("off-ring", "n3"))
@@ -189,7 +189,6 @@ def volume_of_one(cluster):
     lab.volume_fault("heal", [n2])
     cluster.wait_for("volume of n2 back", {name: dict(WELL) for name in ALL}, cluster.limit_s + 10)
     cluster.wait_where("store", "n2")
-    wait_until(lambda: not pacemaker.failures(), SLACK_S, "the failed actions to be cleared", 0.5)
     pacemaker.wait_idle()
     cluster.check_calm("volume of n2 back", expected)
     cluster.wait_alerts(told, ("spare-back", "n1"), ("spare-back", "n2"), ("spare-back", "n3"))
@@ -204,7 +203,7 @@ def daemon_killed(cluster):
     cluster.wait_for("diskhbd killed", {
         "n1": {"verdict": "storage-lost", "storage": "0", "network": "1", "peers": "0"},
         "n3": {"verdict": "ok", "spare": "0", "peers": "1"}})
-    reason = cluster.wait_failure("n1", DEGRADED)
+    reason = n1.run(["diskhb", "verdict"], check=False).stdout
     report.check("diskhbd is not responding" in reason, f"the reason is: {reason}")
     n1.start_diskhbd()
     cluster.wait_for("diskhbd back", {name: dict(WELL) for name in ALL}, cluster.limit_s + 10)
@@ -303,8 +302,6 @@ def drills(lab, report):
         time.sleep(INTERVAL_S + DAMPEN_S + 1)
         cluster.check_calm(what, expected)
         report.check(len(pacemaker.alerts()) == told, f"{what}: alerts {pacemaker.alerts()[told:]}")
-        report.check(not any("OCF_DEGRADED" in node.log_text(LOG) for node in lab.nodes) and not pacemaker.failures(),
-                     f"{what}: a monitor was degraded")
 
     report.step("a drill on the node that runs web")
     done = n3.run(["diskhb", "drill", "--rate", "20", "--settle", "4"], check=False, timeout_s=150)
@@ -340,13 +337,13 @@ def reloaded(pacemaker, node, report):
     starts = pacemaker.starts("diskhb-ring")
     set_parameter("dampen", "60min")
     pacemaker.lab.cut("all")
-    wait_until(pacemaker.failures, SLACK_S, "a degraded monitor", 0.5)
+    wait_until(lambda: all("running on the ring" in each.log_text(ATTRIBUTES_LOG) for each in pacemaker.lab.nodes), SLACK_S, "the units to see the cut", 0.5)
     time.sleep(2 * (INTERVAL_S + DAMPEN_S))
     report.check(set(pacemaker.written_attributes("diskhb-on-ring").values()) == {"0"}, "the long dampening has no effect")
     set_parameter("dampen", "1s")
     wait_until(lambda: set(pacemaker.written_attributes("diskhb-on-ring").values()) == {"1"}, SLACK_S, "the short dampening", 0.5)
     pacemaker.lab.heal("all")
-    wait_until(lambda: not pacemaker.failures(), SLACK_S, "the failed actions to be cleared", 0.5)
+    wait_until(lambda: set(pacemaker.written_attributes("diskhb-on-ring").values()) == {"0"}, SLACK_S, "the repair", 0.5)
     set_parameter("health", "false")
     wait_health(pacemaker, {})
     set_parameter("health", "true")

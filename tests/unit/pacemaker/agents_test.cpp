@@ -93,20 +93,11 @@ TEST(agent_resources, know_which_values_place_resources) {
     EXPECT_THAT(ring.agent.in_rules, ElementsAre("cut-off", "health"));
 }
 
-TEST(agent_resources, have_the_last_result_of_their_monitor) {
-    const auto sound_at = [](int second) {
-        return agents_of(
-                   primitive(),
-                   fmt::format(
-                       R"(<lrm_rsc_op id="r_last_failure_0" rc-code="190" interval="7000" call-id="7" last-rc-change="100" exit-reason="no ring"/>
-            <lrm_rsc_op id="r_monitor_7000" rc-code="0" interval="7000" call-id="7" last-rc-change="{}"/>)",
-                       second))
-            .at(0)
-            .agent;
-    };
-    EXPECT_EQ(sound_at(90).interval, 7s);
-    EXPECT_EQ(sound_at(90).result, "no ring");
-    EXPECT_EQ(sound_at(110).result, "");
+TEST(agent_resources, have_the_interval_of_their_running_monitor) {
+    const std::string failed = R"(<lrm_rsc_op id="r_last_failure_0" rc-code="1" interval="9000"/>)";
+    const std::string runs = R"(<lrm_rsc_op id="r_monitor_7000" rc-code="0" interval="7000"/>)";
+    EXPECT_EQ(agents_of(primitive(), runs + failed).at(0).agent.interval, 7s);
+    EXPECT_EQ(agents_of(primitive(), failed).at(0).agent.interval, std::nullopt);
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// When diskhb-attributes writes node attributes, and what it lets a monitor return.
+// When diskhb-attributes writes node attributes.
 #include "plugin/pacemaker/policy/attribute_policy.hpp"
 
 #include <fmt/format.h>
@@ -53,7 +53,6 @@ class node_attributes : public testing::Test {
                 }
             }
             std::erase_if(agent.written, [](const auto& each) { return each.second.empty(); });
-            result = decision.result;
             if (decision.needs_reading) {
                 ++readings;
                 for (const agent_event& each : policy.take(values, agent, now)) {
@@ -71,7 +70,6 @@ class node_attributes : public testing::Test {
     bool attrd_works = true;
     std::chrono::milliseconds now{100s};
     std::vector<std::string> first_writes, writes, events;
-    std::optional<std::string> result;
     unsigned readings = 0;
 };
 
@@ -85,7 +83,6 @@ TEST_F(node_attributes, are_written_once) {
     policy = {};
     live(1min);
     EXPECT_THAT(writes, IsEmpty());
-    EXPECT_EQ(result, "");
 }
 
 TEST_F(node_attributes, wait_until_pacemaker_is_idle) {
@@ -99,32 +96,38 @@ TEST_F(node_attributes, wait_until_pacemaker_is_idle) {
     EXPECT_THAT(writes, ElementsAre("diskhb-network=0 after 0 ms"));
 }
 
-TEST_F(node_attributes, hold_a_new_result_while_pacemaker_is_busy) {
+TEST_F(node_attributes, tell_the_journal_of_a_fault_and_its_end) {
     change("spare=0\ndegraded=1\nreason=no ring");
     live(6s);
-    EXPECT_EQ(result, "no ring");
-    situation.is_idle = false;  // before the monitor has run
-    live(100ms);
-    EXPECT_EQ(result, "");
-    agent.result = "no ring";
+    situation.is_idle = false;
     change(sound_ring);
     live(1min);
-    EXPECT_EQ(result, "no ring");
-    situation.is_idle = true;
-    live(100ms);
-    EXPECT_EQ(result, "");
     EXPECT_THAT(events, ElementsAre("spare ring lost: no ring", "the spare ring is back"));
 }
 
-TEST_F(node_attributes, leave_an_error_to_the_monitor_when_pacemaker_is_idle) {
+TEST_F(node_attributes, outlast_short_failures_of_diskhb) {
+    for (int round = 0; round < 3; ++round) {
+        values.clear();
+        live(attribute_policy::failure_patience);
+        change(sound_ring);
+        live(2s);
+    }
+    EXPECT_THAT(writes, IsEmpty());
+}
+
+TEST_F(node_attributes, go_while_diskhb_keeps_failing) {
+    const auto sound = agent.written;
     values.clear();
     situation.is_idle = false;
     live(1min);
-    EXPECT_EQ(result, "");
+    EXPECT_THAT(writes, IsEmpty());
     situation.is_idle = true;
     live(1s);
-    EXPECT_EQ(result, std::nullopt);
-    EXPECT_THAT(writes, IsEmpty());
+    EXPECT_EQ(agent.written, (value_map{{"cut-off", "0"}}));
+    values = values_in(sound_ring);
+    live(15s);
+    EXPECT_EQ(agent.written, sound);
+    EXPECT_THAT(events, IsEmpty());
 }
 
 TEST_F(node_attributes, ignore_a_change_that_is_shorter_than_the_dampening) {
@@ -276,11 +279,24 @@ TEST_F(node_attributes, are_sent_again_if_they_do_not_arrive) {
 
 TEST_F(node_attributes, tell_the_end_of_a_fault_to_which_the_last_process_was_witness) {
     agent = {agent_kind::quorum, "q"};
-    agent.result = "a volume is lost";
+    agent.written = {{"ready", "0"}};
     values = values_in("ready=1\ndegraded=0");
     policy = {};
     live(1min);
     EXPECT_THAT(events, ElementsAre("the quorum device is working again"));
+}
+
+TEST_F(node_attributes, let_maintenance_neither_begin_nor_end_a_fault_of_the_quorum_disk) {
+    agent = {agent_kind::quorum, "q"};
+    values = values_in("ready=0\ndegraded=1\nreason=away\nmaintenance=1");
+    policy = {};
+    live(1min);
+    EXPECT_THAT(events, IsEmpty());
+    for (const char* step : {"maintenance=0", "maintenance=1"}) {
+        change(step);
+        live(1min);
+        EXPECT_THAT(events, ElementsAre("quorum device degraded: away")) << step;
+    }
 }
 
 TEST(pause_watch, waits_after_a_change_of_the_network) {

@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 #include <gmock/gmock.h>
 
-#include "plugin/pacemaker/cib/pacemaker_agents.hpp"
 #include "plugin/pacemaker/cib/pacemaker_resources.hpp"
 
 namespace diskhb::pacemaker::history_tests {
@@ -227,32 +226,6 @@ TEST_F(failed_starts, include_stops_only_without_stonith) {
     live(2s);
     EXPECT_THAT(cleaned,
                 ElementsAre("crm_resource --cleanup --operation stop --resource mount --node n1"));
-}
-
-// The degraded result has the call 7 and the time 100.
-xml_node cib_with_monitor(int call, int time, const char* provider = "diskhb",
-                          const char* more = "") {
-    return xml_node(fmt::format(
-        R"(<cib><status><node_state id="1"><lrm><lrm_resources><lrm_resource id="r" provider="{}">
-        <lrm_rsc_op id="r_last_failure_0" rc-code="190" interval="10000" call-id="7" last-rc-change="100"/>
-        <lrm_rsc_op id="r_monitor_10000" rc-code="0" interval="10000" call-id="{}" last-rc-change="{}"/>
-        {}</lrm_resource></lrm_resources></lrm></node_state></status></cib>)",
-        provider, call, time, more));
-}
-
-TEST(degraded_results, go_only_after_a_healthy_monitor_of_our_agent_on_this_node) {
-    EXPECT_THAT(former_degraded_results(cib_with_monitor(7, 90), 1), IsEmpty());
-    EXPECT_THAT(former_degraded_results(cib_with_monitor(7, 110), 2), IsEmpty());
-    EXPECT_THAT(former_degraded_results(cib_with_monitor(7, 110, "heartbeat"), 1), IsEmpty());
-    for (const xml_node& cib : {cib_with_monitor(7, 110), cib_with_monitor(12, 90)}) {
-        const auto found = former_degraded_results(cib, 1).at(0);
-        EXPECT_FALSE(found.is_of_probe);
-        EXPECT_THAT(cib.values(found.xpath + "/@id"), ElementsAre("r_last_failure_0"));
-        EXPECT_FALSE(cib_with_monitor(7, 90).has(found.xpath));
-    }
-    const auto probed =
-        cib_with_monitor(8, 110, "diskhb", "<lrm_rsc_op id='r_last_0' rc-code='190'/>");
-    EXPECT_TRUE(former_degraded_results(probed, 1).at(0).is_of_probe);
 }
 
 TEST(stranded_address, goes_only_when_pacemaker_has_given_it_up) {

@@ -78,18 +78,14 @@ TEST_F(removal_test, stops_the_daemons_of_a_node_that_has_lost_its_file) {
     EXPECT_FALSE(setup::plan_for(input).changes_anything());
 }
 
-TEST_F(removal_test, ends_the_unit_and_a_standby_of_0_6_0_but_not_the_standby_of_the_owner) {
-    const auto actions_with = [&](const std::string& standby) {
-        input.pacemaker.cib =
-            "<cib><transient_attributes><instance_attributes><nvpair name='standby' value='" +
-            standby + "'/></instance_attributes></transient_attributes></cib>";
-        return actions_of(setup::plan_for(input));
-    };
-    EXPECT_THAT(actions_with("on"), testing::Not(HasSubstr("standby")));
+TEST_F(removal_test, ends_the_unit_but_no_standby) {
+    input.pacemaker.cib =
+        "<cib><transient_attributes><instance_attributes><nvpair name='standby' value='Y'/>"
+        "</instance_attributes></transient_attributes></cib>";
     input.host.attributes_unit = plan::unit_state::running;
-    EXPECT_THAT(actions_with("Y"),
-                testing::ContainsRegex("cibadmin --delete-all [^\n]*standby.*package-hook "
-                                       "end-attributes\nsystemctl disable --now"));
+    const auto actions = actions_of(setup::plan_for(input));
+    EXPECT_THAT(actions, testing::Not(HasSubstr("standby")));
+    EXPECT_THAT(actions, HasSubstr("package-hook end-attributes\nsystemctl disable --now"));
 }
 
 TEST_F(removal_test, deletes_all_state_but_the_record_of_outages) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Removes what an outage has left in this node's resource history: failed starts and stops
-// (rules/outage_cleanup.hpp), and the degraded results of diskhb's agents. Main thread only.
+// Carries out outage_cleanup: has Pacemaker's tools clean up the starts and stops that have failed
+// on this node in an outage. Main thread only.
 #pragma once
 
 #include <spdlog/fwd.h>
@@ -11,18 +11,16 @@
 
 namespace diskhb::pacemaker {
 
-class result_cleaner {
+class outage_cleaner {
   public:
     // Goes on with the outage of an earlier process.
-    result_cleaner(boost::asio::io_context& loop, spdlog::logger& log);
+    outage_cleaner(boost::asio::io_context& loop, spdlog::logger& log);
 
-    // `is_calm`: no recovery can be near.
-    void step(pacemaker_view& view, unsigned nodes_on_ring, bool is_calm);
+    void step(pacemaker_view& view, unsigned nodes_on_ring);
     bool is_working() const noexcept { return !commands_.empty(); }
 
   private:
     void sweep(pacemaker_view& view, std::chrono::seconds now);
-    void forget_degraded(pacemaker_view& view);
     void remember();
 
     boost::asio::io_context& loop_;
@@ -31,7 +29,6 @@ class result_cleaner {
     std::deque<std::vector<std::string>> commands_;  // the first one is running
     std::optional<tool_run> running_;
     bool has_found_any_ = false;  // in the last round
-    moment forget_at_{0};
     std::string remembered_;
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "plugin/pacemaker/unit/result_cleaner.hpp"
+#include "plugin/pacemaker/unit/outage_cleaner.hpp"
 
 #include <spdlog/logger.h>
 
@@ -14,7 +14,6 @@ namespace diskhb::pacemaker {
 namespace {
 
 constexpr std::chrono::seconds cleanup_timeout{20};
-constexpr std::chrono::seconds forget_again_after{5};
 constexpr const char* outage_memory_path = "/run/diskhb-attributes/memory";
 
 std::optional<outage_cleanup::outage> former_outage() {
@@ -32,10 +31,10 @@ std::optional<outage_cleanup::outage> former_outage() {
 
 }  // namespace
 
-result_cleaner::result_cleaner(boost::asio::io_context& loop, spdlog::logger& log)
+outage_cleaner::outage_cleaner(boost::asio::io_context& loop, spdlog::logger& log)
     : loop_(loop), log_(log), policy_(former_outage()) {}
 
-void result_cleaner::step(pacemaker_view& view, unsigned nodes_on_ring, bool is_calm) {
+void outage_cleaner::step(pacemaker_view& view, unsigned nodes_on_ring) {
     const auto now = std::chrono::floor<std::chrono::seconds>(
         std::chrono::system_clock::now().time_since_epoch());
     policy_.note(nodes_on_ring, now);
@@ -51,9 +50,6 @@ void result_cleaner::step(pacemaker_view& view, unsigned nodes_on_ring, bool is_
     }
     if (commands_.empty() && policy_.is_round_due(now)) {
         sweep(view, now);
-    } else if (commands_.empty() && is_calm && !view.latest().degraded.empty() &&
-               this_moment() >= forget_at_) {
-        forget_degraded(view);
     }
     if (!running_ && !commands_.empty()) {
         running_.emplace(loop_, commands_.front(), cleanup_timeout);
@@ -61,7 +57,7 @@ void result_cleaner::step(pacemaker_view& view, unsigned nodes_on_ring, bool is_
     remember();
 }
 
-void result_cleaner::remember() {
+void outage_cleaner::remember() {
     const auto outage = policy_.current().value_or(outage_cleanup::outage());
     const auto text = fmt::format("{} {} {}", outage.began.count(), outage.nodes,
                                   outage.eased_at.value_or(std::chrono::seconds(0)).count());
@@ -73,7 +69,7 @@ void result_cleaner::remember() {
     }
 }
 
-void result_cleaner::sweep(pacemaker_view& view, std::chrono::seconds now) {
+void outage_cleaner::sweep(pacemaker_view& view, std::chrono::seconds now) {
     const xml_node* const state = view.follow({}) ? view.state() : nullptr;
     if (state == nullptr || !state->has("summary")) {
         return;
@@ -87,24 +83,6 @@ void result_cleaner::sweep(pacemaker_view& view, std::chrono::seconds now) {
         log_.info("cleaning up the {} of {}, which has failed without the network",
                   what.at(static_cast<std::size_t>(order.kind)), order.resource);
         commands_.push_back(cleanup_command(cib, order, view.own_id()));
-    }
-}
-
-// A cleanup would bring a probe, whose result interrupts a recovery that begins just then. So only
-// the record goes. A new DC gets it back from the controller, and it is then deleted again.
-void result_cleaner::forget_degraded(pacemaker_view& view) {
-    if (!view.is_idle()) {
-        return;
-    }
-    forget_at_ = this_moment() + forget_again_after;
-    for (const degraded_result& each : view.latest().degraded) {
-        if (each.is_of_probe) {
-            commands_.push_back({"crm_resource", "--refresh", "--force", "--resource",
-                                 each.resource, "--node",
-                                 node_name_in(view.latest().cib, view.own_id())});
-        } else if (const auto problem = view.connection().remove(each.xpath); !problem.empty()) {
-            log_.warn("the degraded result of {} stays listed for now: {}", each.resource, problem);
-        }
     }
 }
 
