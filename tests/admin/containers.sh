@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 # The machines n1, n2 and so on: containers that systemd boots from layers of debian.sh, and queries of
 # their cluster. Sourced after debian.sh. Skips the test if the host has no cgroup2.
-# shellcheck disable=SC2154  # folder, pid: of checks.sh
+# shellcheck disable=SC2154  # root, folder, pid: of the test and checks.sh
 declare -A init=() # the process 1 of each machine, as seen from here
 # As in tests/lab/run: other tests compute meanwhile, and must not delay a cluster.
 renice -n -10 -p $$ >/dev/null 2>&1
@@ -112,6 +112,13 @@ link() { # NAME LINK KEY
 connected() { [ "$(link "$1" "$2" connected)" = 1 ]; }
 votes() { on "$1" diskhb quorum status --json | jq -e '.vote.state == "yes" and .corosync.quorate' >/dev/null; }
 online() { [ "$(on n1 crm_mon -1 --output-as=xml | grep -c '<node name=.* online="true".* pending="false"')" = "${cluster_size:-2}" ]; }
+dc_rests() { on "$1" sh -c "$(<"$root/tests/support/dc-rests")"; } # NAME
+check_rest() {
+    local name
+    for name in "${!init[@]}"; do
+        check "the DC of $name has come to rest" dc_rests "$name"
+    done
+}
 alone() { ! connected n1 0 && ! connected n2 0 && connected n1 1 && connected n2 1; }
 ring_id() { on "$1" corosync-quorumtool -s | sed -n 's/^Ring ID: *//p'; }
 members() { on "$1" corosync-quorumtool -s | sed -n 's/^Nodes: *//p'; }

@@ -21,6 +21,7 @@ must() { # as check, but a failure ends the test
 }
 end() {
     local name
+    [ "$failures" != 0 ] || check_rest
     for name in "${!init[@]}"; do
         [ "$failures" = 0 ] || on "$name" journalctl --no-pager --output short-precise --lines 60 --unit 'diskhb*'
     done

@@ -3,6 +3,7 @@
 
 import contextlib
 import json
+import pathlib
 
 from lab import together, within
 from pace import pace
@@ -160,6 +161,12 @@ def start_pacemaker(lab, *configuration):
     online(lab)
     commands = "\n".join(("property stonith-enabled=false", *configuration))
     lab.n1.run(f"crm configure <<'END'\n{commands}\ncommit\nEND", timeout=300)
+
+
+def expect_rest(lab):
+    """Fails unless the DC of each node that runs Pacemaker comes to rest."""
+    script = (pathlib.Path(__file__).parents[1] / "support/dc-rests").read_text("utf-8")
+    together(*(lambda node=node: node.is_on() and not node.held and node.run(script, timeout=200) for node in lab.nodes))
 
 
 def on_both(lab, since):

@@ -40,6 +40,7 @@ def unknown(lab):
     expect(120, "Pacemaker answers", lambda: lab.n1.call("sleep 1; crm_mon -1")[0] == 0)
     lab.n1.run("systemctl kill -s STOP pacemaker")
     code, said = lab.n1.call("diskhb drill --check")
+    lab.n1.run("systemctl kill -s CONT pacemaker")
     lines = [" ".join(line.split()) for line in said.splitlines() if "pacemaker" in line]
     if code == 0 or not any(line.startswith("UNKNOWN") for line in lines):
         raise Failed(f"exit code {code}: {lines or said}")

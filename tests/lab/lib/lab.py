@@ -71,6 +71,7 @@ class Lab:
         self.checks_json = True  # whether all that diskhb prints with --json must match its schema
         self.on_failed_start = lambda: None  # called before a failed start is cleaned up
         self.witnesses = []  # each has breaches(), which lists the breaches of the law that it has seen
+        self.last_checks = []  # each is called after a scenario that has passed so far, and returns its problems
         self.hub = None
         self.cuts = []
         self.nodes = [Node(self, config.id_of(number)) for number in range(1, nodes + 1)]

@@ -5,12 +5,14 @@ install them. The machine does not change: /usr/sbin and /usr/lib/ocf are overla
 import os
 import re
 import xml.etree.ElementTree as xml
+from concurrent.futures import ThreadPoolExecutor
 
 import systemd
 from lab import SOURCE
 from sandbox import wait_until
 
 LOG = "/var/log/pacemaker/pacemaker.log"
+DC_RESTS = os.path.join(SOURCE, "tests/support/dc-rests")
 FENCED = "fenced"
 ALERTS = "alerts"
 # Fencing is enabled, but by default the fence device only records which nodes it was asked to fence.
@@ -76,6 +78,7 @@ class Pacemaker:
         self.environment = dict(ENVIRONMENT)  # of the daemons
         self.record = os.path.join(lab.dir, "shared", FENCED)
         self.alert_file = os.path.join(lab.dir, "shared", ALERTS)
+        lab.last_checks.append(self.unrest)
 
     def start(self, fencing=ONLY_RECORD):
         """Starts Pacemaker and returns when all nodes are online. `fencing` is what the fence agent does."""
@@ -132,6 +135,12 @@ class Pacemaker:
     def wait_idle(self):
         """Waits for the end of the current transition. An action takes effect before Pacemaker has its result."""
         wait_until(lambda: self.is_idle(self.state()), 60, "Pacemaker to finish its actions", 0.3)
+
+    def unrest(self):
+        """Waits until the DC of each node has come to rest. Returns why it has not."""
+        with ThreadPoolExecutor(len(self.lab.nodes)) as pool:
+            done = pool.map(lambda node: node.run([DC_RESTS], check=False, timeout_s=150), self.lab.nodes)
+        return [" ".join((each.stdout + each.stderr).split()) for each in done if each.returncode != 0]
 
     def configure(self, *lines):
         """Applies configuration lines with crmsh in one step."""

@@ -190,6 +190,9 @@ def _play(lab, body, report):
     first show as a wait that times out."""
     try:
         body(lab, report)
+        if not report.problems:
+            for problem in (text for check in lab.last_checks for text in check()):
+                report.check(False, problem)
     except law.Breach:
         pass
     except LabError as error:

@@ -244,6 +244,8 @@ def main():
     name = f"situation-{situation.name}"
 
     def body(lab, report):
+        if not has_diskhb:
+            lab.last_checks.clear()  # a control is only measured
         with Observer(lab) as observer:
             play = Play(lab, report, observer)
             play.settle("at first")
