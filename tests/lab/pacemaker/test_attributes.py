@@ -133,7 +133,7 @@ class Story:
             self.first.run(["sh", "-ec", 'printf %s "$0" >"$1"; chmod 755 "$1"', HANGS, f"/run/tools/{tool}"])
         systemd.restart_attributes(self.first, "PATH=/run/tools:$PATH")
         self.lab.cut("all")
-        time.sleep(DAMPEN_S + 4)
+        wait_until(lambda: os.path.exists(self.first.holder.path("/run/hangs.crmadmin")), PATIENCE_S, "the question whether Pacemaker is idle", 0.3)
         self.lab.heal("all")
         wait_until(lambda: all(os.path.exists(self.first.holder.path(f"/run/hangs.{tool}")) for tool in tools), PATIENCE_S, "both tools to hang", 0.3)
         supervisor = self.first.log_text("/run/diskhb-attributes.pid").strip()
