@@ -186,6 +186,9 @@ systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer 
 %{reload_units}
 [ ! -d /run/systemd/system ] || %{helpers}/package-hook restart-attributes || :
 
+%triggerun resource-agents -- %{name}-resource-agents < 0.7.1
+[ ! -d /run/systemd/system ] || %{helpers}/package-hook clear-degraded || :
+
 %preun resource-agents
 [ "$1" -eq 0 ] || exit 0
 %{helpers}/package-hook check-unused || exit 1

@@ -42,6 +42,7 @@ add_admin_test(machines 1500)
 add_admin_test(first_setup 1500 pcs)
 add_admin_test(first_setup 1500 crm)
 add_admin_test(attributes 1800)
+add_admin_test(degraded_results 1800)
 add_admin_test(upgrade 2400 close)
 add_admin_test(upgrade 2400 relay)
 add_admin_test(corosync_crash 1800)
@@ -58,7 +59,7 @@ set_tests_properties(admin.setup_files.Apply PROPERTIES ${DISKHB_WAITS})
 set_tests_properties(${daemons} PROPERTIES ${DISKHB_WAITS} RESOURCE_LOCK admin_waits)
 # Clusters in containers.
 set(clusters admin.from_clone admin.machines admin.first_setup.pcs admin.first_setup.crm
-    admin.life.ring admin.life.tie-breaker admin.attributes admin.upgrade.close
+    admin.life.ring admin.life.tie-breaker admin.attributes admin.degraded_results admin.upgrade.close
     admin.upgrade.relay admin.corosync_crash admin.advice.networkd admin.advice.network-manager admin.sbd_pair)
 set_tests_properties(${clusters} PROPERTIES ${DISKHB_PACEMAKER})
 # These depend on time, so they run with the cluster tests, not beside tests that compute.
