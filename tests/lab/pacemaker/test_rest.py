@@ -10,7 +10,7 @@ import re
 import sys
 import time
 
-from pacemaker import LOG
+from pacemaker import DC_RESTS, LOG
 from sandbox import wait_until
 from scenario import run, settle
 from service_lab import ServiceLab, wait_status
@@ -64,7 +64,8 @@ def body(lab, report):
     report.step("the repair")
     wait_until(lambda: values(name) == [str(1 - int(value))] * 2, 90, f"the end of {name}={value}", 0.5)
     wait_status(lab.active(), "^protected", 90)
-    report.check(not (unrest := pacemaker.unrest()), "; ".join(unrest))
+    said = lab.nodes[0].run([DC_RESTS], check=False, timeout_s=150).stdout.strip()
+    report.check(said == "the DC rests", said or "dc-rests has seen no cluster, so it would pass each test")
     listed.update(pacemaker.failures())
     elections = count(ELECTION) - elections
     report.measured("elections that the nodes have logged since the fault", elections)
