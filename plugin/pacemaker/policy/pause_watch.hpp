@@ -3,6 +3,7 @@
 // administrator, and just after a change of the network. A pure state machine; not thread-safe.
 #pragma once
 
+#include <chrono>
 #include <utility>
 
 #include "plugin/paths/policy/network_outlook.hpp"
