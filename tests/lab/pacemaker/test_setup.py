@@ -216,8 +216,9 @@ def body(lab, report):
     report.check(pacemaker.starts("diskhb-ring") == starts, "the agent was started again")
     if SHELL == "pcs":
         report.check(not pacemaker.alerts(), "an alert without a selection was called for an attribute")
+        # Pacemaker 2.1.5 tells attrd of no change that only adds empty elements. In the manual, the recipient follows.
         lab.nodes[0].run(["cibadmin", "--modify", "--scope", "alerts", "--xml-text",
-                          '<alert id="diskhb-alert"><select><select_attributes/></select></alert>'])
+                          '<alert id="diskhb-alert" description="selects"><select><select_attributes/></select></alert>'])
         wait_until(lambda: all("select_attributes" in node.run(["cibadmin", "-Q", "-l"]).stdout
                                for node in lab.nodes), 30, "the selection on all nodes", 1)
         # attrd reads the selection a moment later, and calls the alert when it writes again.
