@@ -18,8 +18,6 @@ constexpr unsigned gateway_flag = 4;
 constexpr unsigned ipv6_flag = 8;
 constexpr unsigned gate_shift = 2;
 constexpr unsigned uncarried_flag = 16;
-// Version 0.6.0 has one value for all networks, in the lowest two bits.
-enum class summary : unsigned { unknown = 1, served = 3 };
 constexpr std::size_t split_bytes = 6;
 constexpr unsigned storage_flag = 8;
 constexpr unsigned address_flag = 16;
@@ -68,8 +66,8 @@ network_state state_in(unsigned bits) {
 }
 
 standing standing_in(unsigned bits) {
-    return bits > static_cast<unsigned>(standing::by_witness) ? standing::unknown
-                                                              : static_cast<standing>(bits);
+    return bits > static_cast<unsigned>(standing::lossy) ? standing::unknown
+                                                         : static_cast<standing>(bits);
 }
 
 // Takes the witness from the front of `bytes`.
@@ -111,32 +109,10 @@ std::optional<network_view> take_network(std::span<const std::byte>& bytes) {
     return found;
 }
 
-// Behind a closed gate a node misses nobody, so its standings say nothing. Without a gateway, the
-// relay of version 0.6.0 works only now and then.
-summary summary_of(const network_report& report) {
-    const bool is_all_served = std::ranges::all_of(report.networks, [](const network_view& each) {
-        const bool is_used = each.clients != net::client_sign::none || each.has_storage;
-        const bool has_witness =
-            is_used ? each.state == network_state::answers : !is_lost(each.state);
-        return each.stands == standing::relayed || (each.stands == standing::hears && has_witness);
-    });
-    const bool is_closed = report.split && report.split->gate == ring_gate::closed;
-    return is_all_served && !is_closed ? summary::served : summary::unknown;
-}
-
-// Only a proven relay serves the clients of a network without a carrier.
-standing served_standing(const network_view& network) {
-    if (network.state != network_state::no_carrier) {
-        return standing::by_witness;
-    }
-    return network.clients == net::client_sign::none ? standing::unknown : standing::relayed;
-}
-
-std::size_t store_split(const network_report& report, const split_report& split, summary of_all,
+std::size_t store_split(const network_report& report, const split_report& split,
                         std::span<std::byte> room) {
     store(room, 0,
-          static_cast<std::uint8_t>(static_cast<unsigned>(of_all) |
-                                    static_cast<unsigned>(split.gate) << gate_shift |
+          static_cast<std::uint8_t>(static_cast<unsigned>(split.gate) << gate_shift |
                                     (split.has_uncarried_subnet ? uncarried_flag : 0)));
     store(room, 1, split.call_sign);
     store(room, 5, static_cast<std::uint8_t>(split.of_rest));
@@ -157,19 +133,11 @@ std::size_t store_split(const network_report& report, const split_report& split,
     return at;
 }
 
-// Each standing that is missing stays unknown.
+// Each standing that is missing stays unknown. REQUIRES: at least split_bytes.
 void take_split(std::span<const std::byte> bytes, network_report& report) {
     const unsigned first = load<std::uint8_t>(bytes, 0);
     split_report& split = report.split.emplace(split_report{
         static_cast<ring_gate>(first >> gate_shift & 3U), (first & uncarried_flag) != 0});
-    if (bytes.size() == 1 && summary{first & 3U} == summary::served) {
-        for (network_view& network : report.networks) {
-            network.stands = served_standing(network);
-        }
-    }
-    if (bytes.size() < split_bytes) {
-        return;
-    }
     split.call_sign = load<std::uint32_t>(bytes, 1);
     split.of_rest = standing_in(load<std::uint8_t>(bytes, 5));
     bytes = bytes.subspan(split_bytes);
@@ -219,7 +187,6 @@ std::optional<std::size_t> find_counterpart(std::span<const network_key> known,
 }
 
 std::size_t encode(network_report report, std::span<std::byte> room) {
-    const summary of_all = summary_of(report);
     for (bool has_rest = false; size_of(report) > room.size() && !report.networks.empty();) {
         shorten(report, has_rest);
     }
@@ -251,7 +218,7 @@ std::size_t encode(network_report report, std::span<std::byte> room) {
             at += 1 + address.size_bytes();
         }
     }
-    return report.split ? at + store_split(report, *report.split, of_all, room.subspan(at)) : at;
+    return report.split ? at + store_split(report, *report.split, room.subspan(at)) : at;
 }
 
 std::optional<network_report> parse_network_report(std::span<const std::byte> bytes) {
@@ -268,7 +235,7 @@ std::optional<network_report> parse_network_report(std::span<const std::byte> by
         }
         report.networks.push_back(std::move(*network));
     }
-    if (!bytes.empty()) {
+    if (bytes.size() >= split_bytes) {
         take_split(bytes, report);
     }
     return count == 0 ? std::nullopt : std::optional(std::move(report));

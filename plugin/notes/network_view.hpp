@@ -59,8 +59,6 @@ enum class standing : std::uint8_t {
     no_carrier = 3,
     silent = 4,  // it hears nobody, and has lost a gateway that used to answer
     lossy = 5,   // to all other nodes
-    // No value of a note: version 0.6.0 says that its clients are served, and has a carrier here.
-    by_witness = 6,
 };
 constexpr bool is_served(standing one) noexcept {
     return one == standing::hears || one == standing::relayed;

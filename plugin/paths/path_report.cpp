@@ -48,7 +48,7 @@ double seconds_of(std::chrono::nanoseconds time) {
 }
 
 std::string stand_back_text(std::uint32_t node_id, const peer_choice& choice) {
-    // A node of version 0.6.0 may close its ring without a cause in its view.
+    // A view can name this cause although its gate is open.
     if (choice.stands_back == notes::stand_back::time_limit) {
         return fmt::format(
             "node {} is cut off, and keeps out so that its services can run elsewhere", node_id);

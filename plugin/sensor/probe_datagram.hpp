@@ -3,8 +3,7 @@
 // thread-safe.
 //
 // The peer_probe is followed by held_us (4) and life (4), and in a probe by two answers: a token
-// (8) and held_us (4). All are little-endian, and zeros fill a large probe. Version 0.6.0 leaves
-// all that zero in its probes, and does not look at it in ours.
+// (8) and held_us (4). All are little-endian, and zeros fill a large probe.
 #pragma once
 
 #include <vector>
@@ -26,8 +25,8 @@ struct probe_datagram {
 
     ringd::peer_probe probe;
     std::uint32_t held_us = 0;  // from the arrival of the probe until this reply was sent
-    // Differs after each start of the sending diskhbd. A probe with one may get an answer in place
-    // of a reply.
+    // Differs after each start of the sending diskhbd. Never 0, for which version 0.7.0 would
+    // send separate replies.
     std::uint32_t life = 0;
     std::array<probe_answer, 2> answers{};
     bool operator==(const probe_datagram&) const = default;

@@ -87,7 +87,7 @@ std::array<probe_answer, 2> probe_rounds::answer(watched& each, bool has_probe,
     for (const owed_answer& owed : each.owed) {
         const auto held = std::clamp<time>(host.now() - owed.arrived_at, {}, std::chrono::hours(1));
         const auto held_us = static_cast<std::uint32_t>(held / std::chrono::microseconds(1));
-        if (left-- <= riding.size() && has_probe && owed.may_ride) {
+        if (left-- <= riding.size() && has_probe) {
             riding.at(count++) = {owed.token, held_us};
         } else {
             const ringd::peer_probe reply{true, each.path.address, each.path.source, owed.token};
@@ -145,7 +145,7 @@ void probe_rounds::take(const probe_datagram& datagram, time arrived_at) {
     }
     // Not at each probe, or two nodes whose replies are dropped would never slow down.
     each.is_invited = each.round < candidate_eager_probes;
-    each.owed.push_back({probe.token, arrived_at, datagram.life != 0});
+    each.owed.push_back({probe.token, arrived_at});
     for (const probe_answer& riding : datagram.answers) {
         if (riding.token != 0) {
             take_answer(each, riding, datagram.life, arrived_at);

@@ -69,7 +69,6 @@ class probe_rounds {
     struct owed_answer {
         std::uint64_t token = 0;
         time arrived_at{0};
-        bool may_ride = false;  // in a probe of ours
     };
     struct watched {
         ringd::peer_path path;

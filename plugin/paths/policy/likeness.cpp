@@ -62,20 +62,6 @@ std::vector<shared_network> networks_that_count(const view_map& views,
     return all;
 }
 
-// A witness proves nothing, but a node need not hear those that are relayed.
-void credit_witnesses(std::multimap<std::uint32_t, standing>& nodes, const view_map& views) {
-    for (auto& [node_id, stands] : nodes) {
-        const auto is_joined = [&view = views.at(node_id), own = node_id](const auto& other) {
-            const notes::path_entry* const entry = view->find(other.first);
-            return other.first == own || other.second == standing::relayed ||
-                   (entry != nullptr && entry->is_reached);
-        };
-        if (stands == standing::by_witness && std::ranges::all_of(nodes, is_joined)) {
-            stands = standing::hears;
-        }
-    }
-}
-
 bool are_alike(const std::multimap<std::uint32_t, standing>& nodes, std::size_t count) {
     const standing first = nodes.begin()->second;
     const bool is_shared_loss = first == standing::no_carrier || first == standing::silent ||
@@ -151,7 +137,6 @@ std::optional<unlike_node> odd_node(const view_map& views, config::proxmox_state
                 network.nodes.emplace(node_id, split_report_of(view).of_rest);
             }
         }
-        credit_witnesses(network.nodes, views);
         if (are_alike(network.nodes, views.size())) {
             continue;
         }

@@ -29,15 +29,6 @@ ring_gate gate_of(const peer_sight& peer, std::uint32_t own_id) noexcept {
                                                                             : gate;
 }
 
-// Nodes of version 0.6.0, which tell no call sign, leave the ring open between each other while a
-// third node only suspends it. But they take a close over.
-bool has_older_pair(const view_map& running) noexcept {
-    return std::ranges::count_if(running, [](const auto& each) {
-               const notes::path_view* const view = each.second;
-               return view != nullptr && view->report && split_report_of(view).call_sign == 0;
-           }) >= 2;
-}
-
 unsigned steps_in(std::chrono::nanoseconds time) noexcept {
     return static_cast<unsigned>(time / path_policy::step_interval);
 }
@@ -418,11 +409,6 @@ peer_case path_policy::case_of(const moment& at, const peer_sight& peer, const p
     }
     if (is_proven(found.verdict)) {
         return peer_case::proven;
-    }
-    // Corosync needs a further round if it gathers on a ring that joins only some of the nodes.
-    if (gate_to(peer.node_id) == ring_gate::suspended &&
-        peer.unanswered_for >= patience(at.rules.token) && has_older_pair(running)) {
-        return peer_case::closes;
     }
     // The disk would give its vote to either half, and so perhaps to the one without clients.
     const bool is_toss =

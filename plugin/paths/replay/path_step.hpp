@@ -14,7 +14,7 @@ DISKHB_RECORDED_STRUCT(vote_count, needed, of_device, has_device_vote, is_quorat
 
 namespace diskhb::notes {
 BOOST_DESCRIBE_ENUM(network_state, no_carrier, silent, filtered, unknown, without_gateway, answers)
-BOOST_DESCRIBE_ENUM(standing, unknown, hears, relayed, no_carrier, silent, lossy, by_witness)
+BOOST_DESCRIBE_ENUM(standing, unknown, hears, relayed, no_carrier, silent, lossy)
 BOOST_DESCRIBE_ENUM(ring_gate, open, arriving, suspended, closed)
 DISKHB_RECORDED_STRUCT(told_witness, address, proof, is_gateway)
 DISKHB_RECORDED_STRUCT(network_key, id, name, has_default_route)

@@ -271,8 +271,7 @@ TEST(closing, is_what_a_missing_key_means_under_a_manager) {
     EXPECT_EQ(rule_in_force(service_rule::stay, true), service_rule::stay);
 }
 
-// With max_on_ring_s, or at the deadline of its standby, it shows an open gate.
-TEST(closing, of_version_0_6_0_is_obeyed) {
+TEST(closing, of_the_other_node_is_obeyed_whatever_its_gate_shows) {
     for (const ring_gate gate : {ring_gate::open, ring_gate::closed}) {
         closing_world world(2, {of_cluster, of_clients});
         world.lans[0].nics[1] = cable;
@@ -289,27 +288,6 @@ TEST(closing, of_version_0_6_0_is_obeyed) {
         world.run(100ms);
         EXPECT_TRUE(world.decision(2).closes_ring_to(1));
         EXPECT_TRUE(world.stays_apart(60s));
-    }
-}
-
-TEST(closing, comes_before_corosync_gathers_beside_two_nodes_of_version_0_6_0) {
-    for (const unsigned older : {0U, 1U, 2U}) {
-        closing_world world(3, {shared});
-        world.sense = [older, sensor = world.sense](unsigned node, paths::path_input& input) {
-            sensor(node, input);
-            for (paths::peer_sight& peer : input.peers) {
-                if (node == 3 && peer.node_id <= older && peer.view) {
-                    peer.view->report->split->call_sign = 0;
-                }
-            }
-        };
-        world.lans[0].nics[1] = cable;
-        world.run(token * 2 / 3);
-        EXPECT_EQ(world.decision(3).peers.at(1).gate, ring_gate::suspended) << older;
-        world.run(token / 3 - 100ms);
-        EXPECT_EQ(world.decision(3).peers.at(1).gate,
-                  older == 2 ? ring_gate::closed : ring_gate::suspended)
-            << older;
     }
 }
 

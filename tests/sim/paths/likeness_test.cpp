@@ -105,66 +105,17 @@ TEST(likeness, sums_up_the_networks_for_which_a_note_has_no_room) {
     }
 }
 
-// Version 0.6.0 ends its note with one byte, whose lowest bits are 3 if its clients are served.
-std::vector<std::byte> older_note(path_view view, unsigned bits) {
-    view.report->split.reset();
+// Version 0.7.0 writes 1 or 3 there.
+TEST(standings, ignore_the_lowest_bits_beside_the_gate) {
+    path_view view = view_with({hears, silent});
+    view.report->split->gate = notes::ring_gate::suspended;
+    path_view without_split = view;
+    without_split.report->split.reset();
     const node_note note = encode(view);
-    std::vector bytes(note.bytes().begin(), note.bytes().end());
-    bytes.push_back(static_cast<std::byte>(bits));
-    return bytes;
-}
-
-path_view of_older_node(notes::network_state state, std::uint32_t reached, unsigned bits = 3) {
-    path_view view = view_with({unknown});
-    view.report->networks[0].state = state;
-    for (const std::uint32_t node_id : {1U, 2U, 3U}) {
-        view.entries.push_back({.node_id = node_id, .has_network = node_id == reached});
-    }
-    return notes::parse_path_view(older_note(view, bits)).value_or(path_view());
-}
-
-TEST(likeness, beside_version_0_6_0_needs_a_proven_relay) {
-    using notes::network_state;
-    const path_view reaches_second = of_older_node(network_state::answers, 2);
-    const path_view reaches_first = of_older_node(network_state::answers, 1);
-    const path_view alone = of_older_node(network_state::answers, 0);
-    const path_view newer = view_with({hears});
-    EXPECT_TRUE(are_alike({reaches_second, reaches_first, view_with({relayed})}));
-    EXPECT_TRUE(are_alike({reaches_second, newer, of_older_node(network_state::no_carrier, 0)}));
-
-    EXPECT_FALSE(
-        are_alike({reaches_second, newer, of_older_node(network_state::no_carrier, 0, 1)}));
-    EXPECT_FALSE(
-        are_alike({of_older_node(network_state::answers, 2, 1), newer, view_with({relayed})}));
-    EXPECT_FALSE(are_alike({reaches_second, reaches_first, alone})) << "a first hop may answer";
-    EXPECT_FALSE(are_alike({alone, alone, view_with({relayed})})) << "two rooms";
-    EXPECT_FALSE(are_alike({reaches_second, newer, of_older_node(network_state::silent, 0)}));
-}
-
-TEST(standings, tell_version_0_6_0_whether_all_networks_are_served) {
-    const auto bits_of = [](const path_view& view) {
-        const node_note note = encode(view);
-        return std::to_integer<unsigned>(note.bytes()[older_note(view, 0).size() - 1]) & 3U;
-    };
-    const auto beside = [](standing second) {
-        path_view view = view_with({hears, second});
-        view.report.value().networks.at(0).state = notes::network_state::answers;
-        return view;
-    };
-    for (const standing each : {unknown, no_carrier, silent, lossy}) {
-        EXPECT_EQ(bits_of(beside(each)), 1U);
-    }
-    path_view view = beside(relayed);
-    network_report& report = view.report.value();
-    report.networks.at(1).state = notes::network_state::no_carrier;
-    EXPECT_EQ(bits_of(view), 3U);
-    report.split = {.gate = notes::ring_gate::closed};
-    EXPECT_EQ(bits_of(view), 1U);
-    report.split = {.gate = notes::ring_gate::open};
-    for (const auto each : {notes::network_state::silent, notes::network_state::unknown,
-                            notes::network_state::without_gateway}) {
-        report.networks.at(0).state = each;
-        EXPECT_EQ(bits_of(view), 1U);
+    for (const std::byte bits : {std::byte{1}, std::byte{3}}) {
+        std::vector bytes(note.bytes().begin(), note.bytes().end());
+        bytes.at(encode(without_split).bytes().size()) |= bits;
+        EXPECT_EQ(notes::parse_path_view(bytes), view);
     }
 }
 

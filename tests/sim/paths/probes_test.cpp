@@ -25,7 +25,6 @@ class probing_pair : public testing::Test {
         net::ip_address other;
         probe_rounds rounds;
         nanoseconds next_step{0};
-        bool is_release = false;  // knows no answers, as version 0.6.0
         std::deque<arrival> socket{};
         unsigned sent = 0;
         unsigned missed_most = 0;
@@ -72,15 +71,12 @@ class probing_pair : public testing::Test {
         now_ = own.next_step;
         own.next_step += 100ms + (random_.chance(late_share_) ? 3ms : 0ms);
         for (; !own.socket.empty() && own.socket.front().at <= now_; own.socket.pop_front()) {
-            auto bytes = std::span(own.socket.front().bytes);
-            auto found = sensor::parse_probe_datagram(
-                own.is_release ? bytes.first(probe_datagram::reply_bytes) : bytes);
+            const auto found = sensor::parse_probe_datagram(own.socket.front().bytes);
             ASSERT_TRUE(found && own.rounds.knows(found->probe));
-            own.rounds.take(as_known_to(own, found.value_or(probe_datagram())),
-                            own.socket.front().at);
+            own.rounds.take(found.value_or(probe_datagram()), own.socket.front().at);
         }
         const auto send = [&](const auto&, const probe_datagram& datagram, std::uint32_t least) {
-            auto bytes = encode(as_known_to(own, datagram), least);
+            auto bytes = encode(datagram, least);
             ++own.sent;
             if (bytes.size() <= limit_) {
                 other.socket.push_back({now_ + one_way_, std::move(bytes)});
@@ -90,10 +86,6 @@ class probing_pair : public testing::Test {
         own.rounds.begin_round({[](const auto&) { return false; },
                                 [](const auto&) { return 1472U; }, [this] { return now_; }, send});
         own.missed_most = std::max(own.missed_most, own.verdict().missed);
-    }
-    static probe_datagram as_known_to(const node& own, const probe_datagram& datagram) {
-        return own.is_release && !datagram.probe.is_reply ? probe_datagram{datagram.probe}
-                                                          : datagram;
     }
 
     test::sim_random random_{1};
@@ -139,17 +131,6 @@ TEST_F(probing_pair, shows_a_total_loss_within_four_rounds) {
         run(400ms + one_way_);
         ASSERT_GE(std::min(nodes_[0].verdict().missed, nodes_[1].verdict().missed), 4U) << turn;
         limit_ = 1472;
-    }
-}
-
-TEST_F(probing_pair, replies_to_the_release) {
-    nodes_[1].is_release = true;
-    settle();
-    run(10s);
-    for (const node& each : nodes_) {
-        EXPECT_EQ(each.missed_most, 1U);
-        EXPECT_GT(each.verdict().answered, 100U);
-        EXPECT_EQ(each.verdict().round_trip, 2 * one_way_);
     }
 }
 
