@@ -376,9 +376,6 @@ _ring-closed_, _fencing_
 _ring-closed-end_, _fencing-end_
 	That action has ended. The _result_ is over (a fencing has then succeeded), failed, superseded or unknown.
 
-While a node runs version 0.6.0, the events _standby_ and _standby-end_, and the reasons deadline and time_limit, can
-occur too.
-
 The command has these options:
 
 *--exec* _PROGRAM_

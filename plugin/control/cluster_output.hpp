@@ -38,7 +38,7 @@ struct watch_output : command_output {
     std::optional<std::int64_t> time_ms;              // Unix time
     std::optional<std::vector<std::uint32_t>> nodes;  // ids of the nodes that the event concerns
     merged<interconnect_output> state;                // state after the event
-    // Only for the closing of the ring, a standby and a fencing; see episode.hpp.
+    // Only for the closing of the ring and a fencing; see episode.hpp.
     std::optional<std::string> reason;
     std::optional<std::string> result;  // at their end
 };

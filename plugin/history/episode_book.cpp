@@ -24,7 +24,12 @@ constexpr std::int64_t clock_step_least_ms = 1000;
 
 bool is_reported_action(const episode& each) noexcept {
     using enum control::episode_kind;
-    return each.kind == ring_closed || each.kind == standby || each.kind == fencing;
+    return each.kind == ring_closed || each.kind == fencing;
+}
+
+// A stored history can have past standbys.
+bool is_action(const episode& each) noexcept {
+    return is_reported_action(each) || each.kind == control::episode_kind::standby;
 }
 
 // Counts the begins and ends so far. It is odd while the episode is in force.
@@ -110,7 +115,7 @@ std::vector<episode_run> runs_of(episode_run sorted, std::int64_t gap_ms, std::i
 const episode* least_needed(episode_run outage) {
     const auto middle = outage.subspan(outage.size() / 4, outage.size() / 2);
     const auto plain = std::find_if(middle.begin(), middle.end(),
-                                    [](const episode* each) { return !is_reported_action(*each); });
+                                    [](const episode* each) { return !is_action(*each); });
     return plain == middle.end() ? middle.front() : *plain;
 }
 

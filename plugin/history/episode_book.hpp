@@ -53,7 +53,7 @@ std::vector<control::episode> episodes_in(const record_span& span,
                                           const std::vector<control::episode>& all,
                                           std::int64_t now_ms);
 
-// The begin or the end of a closing of the ring, a standby or a fencing.
+// The begin or the end of a closing of the ring, or of a fencing.
 struct action_news {
     control::episode episode;
     std::optional<control::episode_end> end;  // unset: it begins

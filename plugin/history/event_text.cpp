@@ -97,8 +97,6 @@ std::string change_of(const interconnect_event& event, const interconnect_state&
             return "Corosync is responding again";
         case kind::ring_closed:
         case kind::ring_closed_end:
-        case kind::standby:
-        case kind::standby_end:
         case kind::fencing:
         case kind::fencing_end:
             break;  // `cause` says it all
@@ -162,7 +160,6 @@ int priority_of(kind which) noexcept {
         case kind::corosync_silent:
         case kind::corosync_gone:
         case kind::ring_closed:
-        case kind::standby:
         case kind::fencing:
             return LOG_WARNING;
         case kind::network_back:
@@ -170,7 +167,6 @@ int priority_of(kind which) noexcept {
         case kind::quorate:
         case kind::corosync_back:
         case kind::ring_closed_end:
-        case kind::standby_end:
         case kind::fencing_end:
             return LOG_NOTICE;
         case kind::started:

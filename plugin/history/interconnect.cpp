@@ -23,7 +23,7 @@ const char* name_of(interconnect_event_kind value) noexcept {
         "started",         "network-lost",  "network-back",  "on-ring",     "ring-lost",
         "ring-back",       "cut-off",       "inquorate",     "quorate",     "members",
         "corosync-silent", "corosync-gone", "corosync-back", "ring-closed", "ring-closed-end",
-        "standby",         "standby-end",   "fencing",       "fencing-end"};
+        "fencing",         "fencing-end"};
     static_assert(names.size() == static_cast<std::size_t>(kind::fencing_end) + 1);
     return names[static_cast<std::size_t>(value)];
 }

@@ -55,8 +55,6 @@ enum class interconnect_event_kind {
     // The begins and ends of actions. They come from diskhbd's episodes, not from this machine.
     ring_closed,
     ring_closed_end,
-    standby,
-    standby_end,
     fencing,
     fencing_end,
 };

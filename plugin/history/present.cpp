@@ -114,9 +114,7 @@ class present_writer {
                 continue;
             }
             // A failed fencing matters for as long as its cause does.
-            const bool is_cause = each.kind == kind::node_lost ||
-                                  (each.kind == kind::standby && !fencing.is_fenced());
-            if (is_cause && each.is_in_force() &&
+            if (each.kind == kind::node_lost && each.is_in_force() &&
                 each.last_began_ms <= fencing.until_ms + unmissed_ms && !was_missed) {
                 return !fencing.has_ended(control::episode_end::unknown);
             }
@@ -126,10 +124,6 @@ class present_writer {
                now_ms_ <= fencing.until_ms + unmissed_ms;
     }
 
-    bool is_fenced(std::uint32_t node_id) const {
-        const auto found = fencings_.find(node_id);
-        return found != fencings_.end() && found->second.is_fenced();
-    }
     bool has_any(kind what) const { return std::ranges::count(topics_, what, &topic::kind) != 0; }
     bool has_action() const {
         return std::ranges::any_of(
@@ -237,25 +231,6 @@ class present_writer {
                         : "");
     }
 
-    std::string standby_text(const topic& standby) const {
-        const auto text =
-            (is_subject(standby) ? "it" : who_text(standby.nodes, names_)) + " is in standby";
-        if (fencings_.contains(standby.node)) {
-            return is_fenced(standby.node) ? "" : text;
-        }
-        if (standby.deadline_at_ms) {
-            const bool is_one =
-                !standby.detail.empty() && standby.detail.find(' ') == std::string::npos;
-            return fmt::format("{}, and is fenced {} unless {} {}", text,
-                               in(*standby.deadline_at_ms),
-                               standby.detail.empty() ? "its resources" : standby.detail,
-                               is_one ? "stops" : "stop");
-        }
-        return standby.ends_at_ms ? fmt::format("{}, which ends {} if its network stays sound",
-                                                text, in(*standby.ends_at_ms))
-                                  : text + " until its network is sound again";
-    }
-
     std::string relay_text(const topic& relay) const {
         const auto clients =
             is_subject(relay) ? "its clients" : "the clients of " + who_text(relay.nodes, names_);
@@ -277,8 +252,7 @@ class present_writer {
             case kind::ring_stands_back:
                 return fmt::format("the ring stands back {}{}", between_text(action, names_),
                                    because_text(action, tense::present));
-            case kind::standby:
-                return standby_text(action);
+            case kind::standby:  // only in the past
             case kind::unknown:
             case kind::nic_failed:
             case kind::network_split:

@@ -13,7 +13,6 @@
 #include "plugin/command/daemon_status.hpp"
 #include "plugin/control/pacemaker_status.hpp"
 #include "plugin/host/programs.hpp"
-#include "plugin/pacemaker/policy/action_episodes.hpp"
 #include "plugin/text/reply_text.hpp"
 #include "plugin/text/text.hpp"
 
@@ -68,8 +67,8 @@ std::string fencing_text(const control::fencing_status& fencing) {
                                     : fmt::format("{:%Y-%m-%d %H:%M:%S}", local),
                             each.action, each.target, each.by.empty() ? "" : " by " + each.by,
                             state_text(each.state, each.state == "completed", 0),
-                            each.reason.empty() ? "" : " (" + each.reason + ")",
-                            pacemaker::is_ours(each) ? "diskhb" : each.client, each.origin);
+                            each.reason.empty() ? "" : " (" + each.reason + ")", each.client,
+                            each.origin);
     }
     return text;
 }

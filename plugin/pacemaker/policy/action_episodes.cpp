@@ -69,16 +69,13 @@ std::string client_text(const fencing_event& event) {
     return name == "(null)" ? "stonith_admin" : as_detail(name);
 }
 
-std::string request_text(const episode& fencing, const fencing_event& event) {
-    return fmt::format("at the request of {} on {}",
-                       fencing.reason == episode_reason::deadline ? "diskhb" : event.client,
-                       event.origin);
+std::string request_text(const fencing_event& event) {
+    return fmt::format("at the request of {} on {}", event.client, event.origin);
 }
 
-// The detail of a `deadline` names resources, which only the nodes of 0.6.0 know.
 void note_client(episode& fencing, const fencing_event& event) {
-    fencing.reason = is_ours(event) ? episode_reason::deadline : episode_reason::not_ours;
-    fencing.detail = is_ours(event) ? "" : client_text(event);
+    fencing.reason = episode_reason::not_ours;
+    fencing.detail = client_text(event);
 }
 
 void finish(episode& ending, episode_end end, std::int64_t at_ms) {
@@ -98,16 +95,8 @@ bool is_outdated(const episode& each, std::int64_t now_ms) {
 
 }  // namespace
 
-// The client is NAME.TAG.PID. stonith_admin 2.1.5 does not know its name yet, and writes "(null)".
-bool is_ours(const fencing_event& event) {
-    return (event.client + ".").find(".diskhb.") != std::string::npos;
-}
-
 action_episodes::action_episodes(action_memory former, std::int64_t now_ms)
     : memory_(std::move(former)) {
-    // Version 0.6.0 has its standbys there too, which nothing here would end.
-    std::erase_if(memory_.episodes,
-                  [](const episode& each) { return each.kind != episode_kind::fencing; });
     if (memory_.since_ms <= 0 || memory_.since_ms > now_ms) {
         memory_.since_ms = now_ms;
     }
@@ -140,7 +129,7 @@ void action_episodes::take_results(turn& now, const history& fresh) {
     std::ranges::stable_sort(requests, {},
                              [](const auto& each) { return each.state == "duplicate"; });
     std::ranges::stable_sort(results, {}, [](const auto& each) {
-        return std::tuple(completed_ms(each), has_succeeded(each), !is_ours(each));
+        return std::tuple(completed_ms(each), has_succeeded(each));
     });
     const auto known = std::exchange(memory_.results, {});
     const fencing_event* own = nullptr;
@@ -186,7 +175,7 @@ void action_episodes::take_result(turn& now, const fencing_event& result, std::u
         fencing = &begin_fencing(now, result, node_id, at_ms);
         now.news.push_back(
             {action_event::fencing_requested,
-             fmt::format("{} is to be fenced {}", result.target, request_text(*fencing, result))});
+             fmt::format("{} is to be fenced {}", result.target, request_text(result))});
     }
     if (end == episode_end::over) {
         fencing = &part_from_failures(*fencing);
@@ -194,15 +183,15 @@ void action_episodes::take_result(turn& now, const fencing_event& result, std::u
     fencing->others = others_of(now.facts, result);
     finish(*fencing, end, at_ms);
     if (end == episode_end::over) {
-        now.news.push_back({action_event::node_fenced,
-                            fmt::format("{} was fenced by {} {}", result.target,
-                                        executor_of(result), request_text(*fencing, result))});
+        now.news.push_back(
+            {action_event::node_fenced, fmt::format("{} was fenced by {} {}", result.target,
+                                                    executor_of(result), request_text(result))});
         return;
     }
     now.news.push_back(
         {action_event::fencing_failed,
          fmt::format("{} could not be fenced {}: {}; check its fence device", result.target,
-                     request_text(*fencing, result),
+                     request_text(result),
                      result.reason.empty() ? "Pacemaker gives no reason" : result.reason)});
     fencing->detail = as_detail(result.reason);
 }
@@ -228,7 +217,7 @@ void action_episodes::learn_own_fencing(turn& now, const fencing_event& result) 
     now.news.push_back(
         {action_event::was_fenced,
          fmt::format("this node was fenced {} s ago by {} {}", (now.now_ms - at_ms) / 1000,
-                     executor_of(result), request_text(heard, result))});
+                     executor_of(result), request_text(result))});
 }
 
 // The request of a node that has left stays pending in the history until that node returns.
@@ -245,10 +234,10 @@ void action_episodes::follow_requests(turn& now) {
         victims.insert(node_id);
         const episode* const former = latest(node_id);
         if (node_id != 0 && (former == nullptr || !former->is_in_force())) {
-            const episode& fencing = begin_fencing(now, each, node_id, now.now_ms);
+            begin_fencing(now, each, node_id, now.now_ms);
             now.news.push_back(
                 {action_event::fencing_requested,
-                 fmt::format("{} is to be fenced {}", each.target, request_text(fencing, each))});
+                 fmt::format("{} is to be fenced {}", each.target, request_text(each))});
         }
     }
     for (episode& each : memory_.episodes) {
@@ -261,9 +250,7 @@ void action_episodes::follow_requests(turn& now) {
 episode& action_episodes::begin_fencing(const turn& now, const fencing_event& request,
                                         std::uint32_t node_id, std::int64_t at_ms) {
     episode* const former = latest(node_id);
-    const bool is_retry = has_just_ended(former, now.now_ms) &&
-                          former->end == episode_end::failed &&
-                          (former->reason == episode_reason::deadline) == is_ours(request);
+    const bool is_retry = has_just_ended(former, now.now_ms) && former->end == episode_end::failed;
     if (is_retry) {
         before_retry_[node_id] = *former;
     }

@@ -12,9 +12,6 @@
 
 namespace diskhb::pacemaker {
 
-// Whether a node of version 0.6.0 has asked for it, at the deadline of its standby.
-bool is_ours(const control::fencing_event& event);
-
 struct pacemaker_facts {
     std::uint32_t own_id = 0;
     std::map<std::uint32_t, std::string> names{};  // without remote nodes

@@ -43,9 +43,6 @@ watch::interconnect_event event_of(const history::action_news& news,
     if (news.episode.kind == control::episode_kind::ring_closed) {
         tell(ring_closed, fmt::format("the ring to {} is closed", who), ring_closed_end,
              "the closing of the ring to ", fmt::format("the ring to {} is open again", who));
-    } else if (news.episode.kind == control::episode_kind::standby) {
-        tell(standby, who + " is put into standby", standby_end, "the standby of ",
-             who + " has left the standby");
     } else {
         tell(fencing, who + " is being fenced", fencing_end, "the fencing of ",
              who + " has been fenced");

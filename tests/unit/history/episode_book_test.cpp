@@ -143,21 +143,31 @@ TEST(episode_book, otherwise_drops_the_oldest_outages_whole_and_for_good) {
 }
 
 TEST(episode_book, reports_each_begin_and_end_once_across_a_restart) {
-    const auto standby = open("s", noon, episode_kind::standby);
+    const auto closing = open("s", noon, episode_kind::ring_closed);
     const auto fencing = ended(open("f", noon + 10, episode_kind::fencing));
     auto first = new_book();
-    first.take({open("n", noon), standby}, noon);
-    EXPECT_THAT(events(first, noon), ElementsAre("standby"));
+    first.take({open("n", noon), closing}, noon);
+    EXPECT_THAT(events(first, noon), ElementsAre("ring-closed"));
     EXPECT_EQ(first.take_change(), change::reports);
     auto book = new_book();
     book.restore(first.record(), noon + 1000);
     EXPECT_THAT(events(book, noon + 1000), IsEmpty());
-    book.take({standby}, noon + 2000);
+    book.take({closing}, noon + 2000);
     EXPECT_THAT(events(book, noon + minute), IsEmpty());
-    book.take({ended(standby, noon + 5000), fencing}, noon + minute);
+    book.take({ended(closing, noon + 5000), fencing}, noon + minute);
     EXPECT_THAT(events(book, noon + minute),
-                ElementsAre("fencing", "fencing-end over", "standby-end over"));
-    book.take({ended(standby, noon + 5000), fencing}, noon + minute);
+                ElementsAre("fencing", "fencing-end over", "ring-closed-end over"));
+    book.take({ended(closing, noon + 5000), fencing}, noon + minute);
+    EXPECT_THAT(events(book, noon + hour), IsEmpty());
+}
+
+TEST(episode_book, keeps_a_stored_standby_as_past_and_reports_nothing_of_it) {
+    auto first = new_book();
+    first.take({open("s", noon, episode_kind::standby)}, noon);
+    auto book = new_book();
+    book.restore(first.record(), noon + 1000);
+    ASSERT_EQ(book.episodes().size(), 1U);
+    EXPECT_FALSE(book.episodes().front().is_in_force());
     EXPECT_THAT(events(book, noon + hour), IsEmpty());
 }
 

@@ -298,8 +298,6 @@ TEST_F(story_test, follows_a_standby_to_its_fencing) {
     tell(2, kind::node_lost, reason::fell_silent, 1, 16.8, lasts);
     EXPECT_EQ(line(3),
               "n1 has no carrier on eth0; the ring carries the cluster; repair the network");
-    EXPECT_EQ(line(11),
-              "n1 has no carrier on eth0; it is in standby, and is fenced in 6 s unless db stops");
     EXPECT_EQ(line(900, {2}), "n1 had no carrier on eth0; diskhb had n1 fenced at " + clock_at(18) +
                                   ", because db did not stop within 10 s (stop_deadline_s)");
     EXPECT_EQ(only_outage().summary,
@@ -316,8 +314,7 @@ TEST_F(story_test, knows_that_a_fenced_node_is_away_before_corosync_does) {
 
 TEST_F(story_test, names_the_fault_of_a_node_that_is_off_before_its_fencing_has_a_result) {
     play_deadline(1000);
-    EXPECT_THAT(line(17.8, {2}),
-                StartsWith("n1 had no carrier on eth0; it is in standby; n1 is being fenced"));
+    EXPECT_THAT(line(17.8, {2}), StartsWith("n1 had no carrier on eth0; n1 is being fenced"));
 }
 
 TEST_F(story_test, joins_what_a_node_has_recorded_before_and_after_its_reset) {
@@ -397,14 +394,6 @@ TEST_F(story_test, takes_a_fencing_after_the_repair_for_no_death) {
     tell(2, kind::node_lost, reason::fell_silent, 1, 16.8, 60);
     EXPECT_THAT(steps(), Not(testing::Contains(HasSubstr("crash"))));
     EXPECT_THAT(only_outage().fenced, ElementsAre("n1"));
-}
-
-TEST_F(story_test, puts_a_pending_fencing_before_the_end_of_a_standby) {
-    tell(2, kind::standby, reason::unserved, 1, 7, lasts).ends_at_ms = ms(50);
-    EXPECT_EQ(line(30), "n1 is in standby, which ends in 20 s if its network stays sound");
-    tell(2, kind::fencing, reason::deadline, 1, 17, lasts, {2});
-    EXPECT_THAT(line(30),
-                AllOf(HasSubstr("n1 is being fenced, as diskhb asked"), Not(HasSubstr("ends"))));
 }
 
 TEST_F(story_test, counts_only_the_fencings_that_succeed_and_each_once) {

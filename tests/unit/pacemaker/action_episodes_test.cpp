@@ -15,7 +15,7 @@ using control::fencing_event;
 using enum action_event;
 using events = std::vector<action_event>;
 
-constexpr const char* our_client = "(null).diskhb.77";
+constexpr const char* admin = "(null).tag.77";
 constexpr const char* controller = "pacemaker-controld.9";
 
 // Node 2 runs it, and has read an empty history a minute ago.
@@ -58,16 +58,16 @@ class action_story : public testing::Test {
     std::string text;
 };
 
-TEST_F(action_story, tells_the_fencing_that_a_node_of_the_release_has_asked_for) {
+TEST_F(action_story, tells_merged_requests_as_one_fencing) {
     EXPECT_TRUE(machine.is_at_rest(now_ms));
-    EXPECT_EQ(read({pending(controller, "duplicate"), pending(our_client)}),
-              events{fencing_requested});
+    EXPECT_EQ(read({pending(controller, "duplicate"), pending(admin)}), events{fencing_requested});
     EXPECT_FALSE(machine.is_at_rest(now_ms));
     now_ms += 2000;
-    EXPECT_EQ(read({done(controller), done(our_client)}), events{node_fenced});
-    EXPECT_EQ(text, "n1 was fenced by n3 at the request of diskhb on n2");
+    EXPECT_EQ(read({done(admin), done(controller)}), events{node_fenced});
+    EXPECT_EQ(text, "n1 was fenced by n3 at the request of (null).tag.77 on n2");
     ASSERT_EQ(all().size(), 1U);
-    EXPECT_EQ(last().reason, episode_reason::deadline);
+    EXPECT_EQ(last().detail, "stonith_admin");
+    EXPECT_EQ(last().reason, episode_reason::not_ours);
     EXPECT_EQ(last().others, std::vector<std::uint32_t>{3});
     EXPECT_EQ(last().ended_ms, last().began_ms + 2000);
     EXPECT_EQ(last().end, episode_end::over);
@@ -79,15 +79,6 @@ TEST_F(action_story, keeps_a_slow_fencing_in_force) {
     EXPECT_EQ(step(), events{});
     EXPECT_TRUE(last().is_in_force());
     EXPECT_EQ(read({done(controller)}), events{node_fenced});
-}
-
-TEST_F(action_story, takes_over_only_the_fencings_of_the_release) {
-    read({done(controller)});
-    auto memory = machine.memory();
-    memory.episodes.push_back({.id = "standby-1", .kind = control::episode_kind::standby});
-    machine = action_episodes(memory, now_ms);
-    ASSERT_EQ(all().size(), 1U);
-    EXPECT_EQ(last().kind, control::episode_kind::fencing);
 }
 
 TEST_F(action_story, tells_a_quick_fencing_of_another_client_once) {
@@ -104,37 +95,31 @@ TEST_F(action_story, tells_a_quick_fencing_of_another_client_once) {
     EXPECT_EQ(all().size(), 2U);
 }
 
-TEST_F(action_story, does_not_guess_who_has_asked_without_the_tag) {
-    EXPECT_TRUE(is_ours(done("stonith_admin.diskhb.5")));
-    read({done("stonith_admin.diskhbx.5")});
-    EXPECT_EQ(last().reason, episode_reason::not_ours);
-}
-
 TEST_F(action_story, joins_the_failures_but_not_the_success) {
     action_episodes::history results;
     for (int attempt = 0; attempt < 3; ++attempt) {
         auto history = results;
-        history.push_back(pending(our_client));
+        history.push_back(pending(admin));
         EXPECT_EQ(read(history), events{fencing_requested});
         now_ms += 3000;
-        results.push_back(attempt < 2 ? failed(our_client) : done(our_client));
+        results.push_back(attempt < 2 ? failed(admin) : done(admin));
         EXPECT_EQ(read(results), events{attempt < 2 ? fencing_failed : node_fenced});
     }
     ASSERT_EQ(all().size(), 2U);
     EXPECT_EQ(std::tuple(all()[0].end, all()[0].times, all()[0].detail),
               std::tuple(episode_end::failed, 2U, "Timer expired"));
     EXPECT_EQ(std::tuple(last().end, last().times, last().reason),
-              std::tuple(episode_end::over, 1U, episode_reason::deadline));
+              std::tuple(episode_end::over, 1U, episode_reason::not_ours));
 }
 
 TEST_F(action_story, goes_on_after_a_restart) {
-    read({pending(our_client)});
+    read({pending(admin)});
     const auto before = all();
     now_ms += 100'000;
     restart();
     EXPECT_EQ(step(), events{});
     EXPECT_EQ(all(), before);
-    EXPECT_EQ(read({done(our_client, 80)}), events{node_fenced});
+    EXPECT_EQ(read({done(admin, 80)}), events{node_fenced});
     EXPECT_EQ(last().id, before.back().id);
     EXPECT_LT(last().ended_ms, now_ms - 79'000);
 }
@@ -156,7 +141,7 @@ TEST_F(action_story, tells_no_old_fencing_as_new) {
 
 TEST_F(action_story, lets_a_node_learn_of_its_own_fencing) {
     facts.own_id = 1;
-    const action_episodes::history history{done(our_client, 90), done(controller, 900)};
+    const action_episodes::history history{done(admin, 90), done(controller, 900)};
     std::set<std::string> ids;
     for (int start = 0; start < 2; ++start, now_ms += 60'000) {
         machine = action_episodes({}, now_ms);
@@ -164,7 +149,7 @@ TEST_F(action_story, lets_a_node_learn_of_its_own_fencing) {
         EXPECT_EQ(read(history), events{});
         ASSERT_EQ(all().size(), 1U);
         EXPECT_EQ(last().began_ms / 1000, history[0].completed_at_s);
-        EXPECT_EQ(last().reason, episode_reason::deadline);
+        EXPECT_EQ(last().reason, episode_reason::not_ours);
         ids.insert(last().id);
     }
     EXPECT_EQ(ids.size(), 1U);
