@@ -57,20 +57,18 @@ struct node_note {
     std::vector<std::string> problems;          // of a diskhbd that runs
     std::optional<cluster_check_output> check;  // only on request
     std::vector<std::uint32_t> late{};          // nodes that miss read_deadline_ms
-    bool knows_services = true;                 // the set-up of version 0.6.0 asks for it
     std::vector<std::uint32_t> faulty{};        // nodes to which a network works, but badly
     std::string copy_fault{};          // why its writes do not reach the other site in time
     std::vector<std::string> relay{};  // who relays for whom, or why the relay stays off
     std::vector<lost_link> lost_links{};
-    bool knows_closing = true;                 // likewise
     bool is_ring_closed = false;               // that is why it stands back
     std::vector<std::string> relay_actions{};  // those in `relay` that its record has too
     std::vector<unsigned> storage_faults{};    // links of the rings that their storage stops
 };
 BOOST_DESCRIBE_STRUCT(node_note, (),
-                      (ring_use, choice, ring_stands_back, problems, check, late, knows_services,
-                       faulty, copy_fault, relay, lost_links, knows_closing, is_ring_closed,
-                       relay_actions, storage_faults))
+                      (ring_use, choice, ring_stands_back, problems, check, late, faulty,
+                       copy_fault, relay, lost_links, is_ring_closed, relay_actions,
+                       storage_faults))
 
 struct setup_output : command_output {
     std::string state;       // "planned", "running", "waiting", "done", "failed"

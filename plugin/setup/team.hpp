@@ -32,7 +32,6 @@ struct team_message {
     std::vector<std::string> uuids;       // of the volumes that the command names
     std::vector<std::string> ring_uuids;  // by link
     std::uint64_t log_bytes = 0;          // see site_view
-    bool knows_closing = true;            // version 0.6.0 refuses a partner without it
     bool lacks_agents = false;
     std::vector<unsigned> former_rings;  // their links
     bool has_former_name = false;        // a volume has, so all daemons stop before the format
@@ -42,8 +41,7 @@ struct team_message {
 BOOST_DESCRIBE_STRUCT(team_message, (),
                       (request, step, exit_code, error, has_acted, has_pacemaker, volume_uuid,
                        networks, rank, conf, drops_device, key_id, uuids, ring_uuids, log_bytes,
-                       knows_closing, lacks_agents, former_rings, has_former_name, paths_digest,
-                       drawn_key))
+                       lacks_agents, former_rings, has_former_name, paths_digest, drawn_key))
 
 // A node has left in the middle of a step, so nobody knows what it has done.
 class team_broken : public setup_error {

@@ -529,7 +529,6 @@ void add_traffic_options(CLI::App& command, plan::setup_wish& wish) {
 void add_service_options(CLI::App& command, setup_command& options) {
     command.add_flag("--no-agents", options.without_agents,
                      "do not set up resource agents, also in later repairs");
-    // The RPM of version 0.6.0 looks for this name in the help during an upgrade.
     command
         .add_flag("--no-standby", options.asks_to_close,
                   "set services = \"close\", the default, in place of another value")
