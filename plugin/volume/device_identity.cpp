@@ -124,9 +124,9 @@ volume::local_identity identity_of(std::uint64_t domain, std::string text) {
     return {{domain, hash(text)}, {}, std::move(text)};
 }
 
-// Daemons of version 0.1.0 hash the uuid of a multipath partition, and refuse a volume on which
-// they read another value in the domain "wwid". So such a partition has a domain of its own, which
-// they do not compare. We still compare their blocks, by the aliases.
+// A multipath partition has a domain of its own, and the aliases let us compare across the two.
+// The last alias hashes the partition's uuid, as version 0.1.0 did: a volume keeps the block of a
+// node that has died, and must not be refused for it.
 volume::local_identity identity_by_names(const block_walk& found) {
     const auto names = fmt::format("{}", fmt::join(found.names, ";"));
     const std::uint64_t direct = hash("wwid");
