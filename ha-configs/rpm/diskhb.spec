@@ -182,7 +182,6 @@ systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer 
 %{reload_units}
 
 %post resource-agents
-%{helpers}/package-hook adopt-mask || :
 %{reload_units}
 [ ! -d /run/systemd/system ] || %{helpers}/package-hook restart-attributes || :
 
