@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# The packages are built with the tools of each distribution, so the oldest of those is the minimum.
-cmake_minimum_required(VERSION 3.22...4.4)
+cmake_minimum_required(VERSION 4.4)
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
     # Defaults for a build without a preset. They must precede project(), which sets others.
     set(CMAKE_BUILD_TYPE Release CACHE STRING "The type of the build")
@@ -9,6 +8,11 @@ if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
     set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
 endif()
 project(diskhb VERSION 0.7.1 DESCRIPTION "A cluster ring over a shared block volume" LANGUAGES C CXX)
+# Debian has no GCC 16 for other processors, so tests/cross builds the library with an older one.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND NOT CMAKE_CROSSCOMPILING)
+    message(FATAL_ERROR "diskhb needs GCC 16, but ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}. "
+        "Install GCC 16, name it in CXX, and delete ${PROJECT_BINARY_DIR}.")
+endif()
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -82,16 +86,34 @@ string(FIND "${CMAKE_CXX_FLAGS}" _FORTIFY_SOURCE fortify_at)
 if(fortify_at LESS 0)  # a distribution may ask for a higher level
     target_compile_options(diskhb_flags INTERFACE $<$<CONFIG:Release>:-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2>)
 endif()
-target_link_options(diskhb_flags INTERFACE -Wl,-z,relro,-z,now,--as-needed)
-target_compile_definitions(diskhb_flags INTERFACE DISKHB_VERSION="${PROJECT_VERSION}")
+target_link_options(diskhb_flags INTERFACE LINKER:-z,relro,-z,now,--as-needed,--build-id,--enable-new-dtags)
+# Timed waits use the steady clock. A libstdc++ that was configured for an old glibc would use the wall
+# clock. Its functions are inline, so programs that use the library get these definitions too.
+set(steady_waits _GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT=1 _GLIBCXX_USE_PTHREAD_MUTEX_CLOCKLOCK=1
+    _GLIBCXX_USE_PTHREAD_RWLOCK_CLOCKLOCK=1)
+target_compile_definitions(diskhb_flags INTERFACE DISKHB_VERSION="${PROJECT_VERSION}" ${steady_waits})
 # Precompiled headers fit only targets with the same options, so all targets get those of the
-# libraries, and programs are compiled like libraries. On RHEL 9, Boost has a folder of its own.
+# libraries, and programs are compiled like libraries.
 foreach(library ${libraries_with_options})
     target_include_directories(diskhb_flags SYSTEM INTERFACE $<TARGET_PROPERTY:${library},INTERFACE_INCLUDE_DIRECTORIES>)
     target_compile_definitions(diskhb_flags INTERFACE $<TARGET_PROPERTY:${library},INTERFACE_COMPILE_DEFINITIONS>)
     target_compile_options(diskhb_flags INTERFACE $<TARGET_PROPERTY:${library},INTERFACE_COMPILE_OPTIONS>)
 endforeach()
 target_compile_options(diskhb_flags INTERFACE -fPIC -pthread)
+
+# The programs load the compiler's libstdc++, since the host's may be older: in the build folder from the
+# compiler, and once installed from lib/diskhb. Neither it nor libgcc may be static, because the host's
+# toml++ throws exceptions into our code.
+execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libstdc++.so OUTPUT_VARIABLE libstdcxx
+    OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+file(REAL_PATH ${libstdcxx} libstdcxx)
+cmake_path(GET libstdcxx PARENT_PATH CMAKE_BUILD_RPATH)
+function(install_program target destination component)
+    cmake_path(ABSOLUTE_PATH destination BASE_DIRECTORY ${CMAKE_INSTALL_PREFIX} OUTPUT_VARIABLE folder)
+    file(RELATIVE_PATH way ${folder} ${CMAKE_INSTALL_PREFIX}/lib/diskhb)
+    set_target_properties(${target} PROPERTIES INSTALL_RPATH $ORIGIN/${way})
+    install(TARGETS ${target} DESTINATION ${destination} COMPONENT ${component})
+endfunction()
 
 # A unity build (CMAKE_UNITY_BUILD; in all presets except debug) compiles the sources of a target as
 # one, because most of the time of a single source goes into the templates of libraries. A name that
@@ -171,9 +193,6 @@ if(DISKHB_SANITIZE)
     target_compile_options(diskhb_flags INTERFACE
         -fsanitize=${DISKHB_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
     target_link_options(diskhb_flags INTERFACE -fsanitize=${DISKHB_SANITIZE})
-    # With sanitizers, GCC 12 wrongly reports parts of std::regex as uninitialized. Other builds
-    # keep this warning.
-    target_compile_options(diskhb_flags INTERFACE -Wno-maybe-uninitialized)
     if(DISKHB_SANITIZE MATCHES "thread")
         # GCC warns that ThreadSanitizer does not support std::atomic_thread_fence. Only Boost.Asio
         # uses it, not our code.
@@ -189,18 +208,19 @@ set(plugin_headers ${library_headers} <boost/asio/io_context.hpp> <boost/asio/po
 add_headers(diskhb_library_headers ${library_headers})
 add_subdirectory(diskhb)
 if(DISKHB_LIBRARY_ONLY)
+    if(PROJECT_IS_TOP_LEVEL AND DISKHB_TESTS AND CMAKE_CROSSCOMPILING)
+        add_subdirectory(tests/cross)
+    endif()
     return()
 endif()
 
 add_headers(diskhb_plugin_headers ${plugin_headers})
-optimize_less(-O1 diskhb_plugin_headers)  # GCC 14 shares no precompiled header between -O2 and less
+optimize_less(-O1 diskhb_plugin_headers)  # GCC shares no precompiled header between -O2 and less
 add_subdirectory(plugin)
 include(ha-configs/install-paths.cmake)
 add_subdirectory(resource-agents)
 add_subdirectory(ha-configs)
-if(DISKHB_TESTS AND CMAKE_CROSSCOMPILING)
-    add_subdirectory(tests/cross)
-elseif(DISKHB_TESTS)
+if(DISKHB_TESTS)
     enable_testing()
     add_subdirectory(tests)
 endif()

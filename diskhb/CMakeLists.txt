@@ -36,6 +36,7 @@ foreach(library diskhb_objects diskhb)
         PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>
         PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
     target_compile_features(${library} PUBLIC cxx_std_20)
+    target_compile_definitions(${library} PUBLIC ${steady_waits})
     target_link_libraries(${library}
         PUBLIC Boost::headers Threads::Threads
         PRIVATE PkgConfig::diskhb_needs fmt::fmt
@@ -59,6 +60,7 @@ install(EXPORT diskhb-targets NAMESPACE diskhb:: DESTINATION ${CMAKE_INSTALL_LIB
     COMPONENT dev)
 file(RELATIVE_PATH up_to_prefix ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_PREFIX})
 file(RELATIVE_PATH down_to_libdir ${CMAKE_INSTALL_PREFIX} ${CMAKE_INSTALL_FULL_LIBDIR})
+list(JOIN steady_waits " -D" definitions)
 configure_file(diskhb.pc.in diskhb.pc @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/diskhb.pc
     DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)

@@ -2,10 +2,7 @@
 # For find_package(diskhb): defines diskhb::diskhb. The library is static, so a program also links
 # what it uses.
 include(CMakeFindDependencyMacro)
-if(POLICY CMP0167)
-    cmake_policy(SET CMP0167 NEW)
-endif()
-find_dependency(Boost 1.78)
+find_dependency(Boost 1.78 CONFIG)
 find_dependency(Threads)
 find_dependency(fmt)
 find_dependency(PkgConfig)

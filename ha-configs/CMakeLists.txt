@@ -14,6 +14,10 @@ install_for_prefix(FILE ${DISKHB_UNIT_DIR}/corosync.service.d diskhb units/coros
 install(PROGRAMS check-agents-removal DESTINATION ${DISKHB_LIBEXEC_DIR} COMPONENT resource-agents)
 install_for_prefix(FILE ${DISKHB_UDEV_DIR} diskhb units/66-diskhb.rules)
 install(FILES units/diskhb.sysusers DESTINATION lib/sysusers.d RENAME diskhb.conf COMPONENT diskhb)
+set(own_libraries ${PROJECT_BINARY_DIR}/lib/diskhb)
+file(MAKE_DIRECTORY ${own_libraries})
+execute_process(COMMAND ${CMAKE_STRIP} -o ${own_libraries}/libstdc++.so.6 ${libstdcxx} COMMAND_ERROR_IS_FATAL ANY)
+install(FILES ${own_libraries}/libstdc++.so.6 DESTINATION lib/diskhb COMPONENT diskhb)
 # The daemons look in /etc, whatever the prefix.
 install(DIRECTORY DESTINATION /etc/diskhb COMPONENT diskhb)
 install(FILES bash-completion DESTINATION share/bash-completion/completions RENAME diskhb
@@ -87,6 +91,7 @@ set(CPACK_PACKAGE_VERSION ${PROJECT_VERSION})
 set(CPACK_PACKAGE_CONTACT "diskhb maintainers <diskhb@example.org>")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS ${own_libraries})
 
 # add_maintainer_scripts(COMPONENT SCRIPT...): each is the file debian/PACKAGE.SCRIPT.
 set(control ${CMAKE_CURRENT_SOURCE_DIR}/debian)

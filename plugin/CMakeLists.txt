@@ -36,7 +36,7 @@ endfunction()
 add_executable(diskhb_command)
 set_target_properties(diskhb_command PROPERTIES OUTPUT_NAME diskhb)
 target_link_libraries(diskhb_command PRIVATE diskhb_setup CLI11::CLI11)
-install(TARGETS diskhb_command DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
+install_program(diskhb_command ${CMAKE_INSTALL_SBINDIR} diskhb)
 
 add_folder(diskhb_net PkgConfig::mnl PRIVATE PkgConfig::mount)
 add_folder(diskhb_text nlohmann_json::nlohmann_json)

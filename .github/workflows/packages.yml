@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# A tag such as v0.6.0 makes a draft release with the packages and their checksums.
+# A tag such as v0.7.0 makes a draft release with the packages and their checksums.
 name: packages
 
 on:
@@ -20,6 +20,7 @@ jobs:
       image: debian:${{ matrix.debian }}
     steps:
       - uses: actions/checkout@v4
+      - uses: ./.github/actions/tools
       - name: Build the packages
         run: ha-configs/build-packages
       # The packages of both Debian releases have the same names.

@@ -18,14 +18,10 @@ namespace diskhb {
 
 template <std::unsigned_integral Number>
 constexpr Number little_endian(Number value) noexcept {
-    if constexpr (std::endian::native == std::endian::little || sizeof(Number) == 1) {
+    if constexpr (std::endian::native == std::endian::little) {
         return value;
     } else {
-        Number swapped = 0;
-        for (std::size_t i = 0; i < sizeof(Number); ++i) {
-            swapped = static_cast<Number>((swapped << 8) | ((value >> (8 * i)) & 0xff));
-        }
-        return swapped;
+        return std::byteswap(value);
     }
 }
 

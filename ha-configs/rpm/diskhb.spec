@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# For RHEL 9 and 10, SLES 16 and Fedora; diskhb/doc/design/hacking.md says what is tested.
+# For RHEL 10, SLES 16 and Fedora; diskhb/doc/design/hacking.md says what is tested.
 # ha-configs/build-packages builds it. It uses only macros of rpm itself, so that tests/admin/rpm
 # runs the same scriptlets as these systems.
 
@@ -8,13 +8,9 @@
 # The static library must also link with another version of the compiler.
 %global _lto_cflags %{nil}
 
-# The Boost of RHEL 9 is too old. EPEL has a later one, in a folder of its own.
-%if 0%{?rhel} == 9
-%global boost boost1.78-devel
-%global boost_option -DBOOST_INCLUDEDIR=%{_includedir}/boost1.78
-%else
-%global boost boost-devel >= 1.78
-%endif
+# The programs bring their own libstdc++, which is not for other packages.
+%global __provides_exclude ^libstdc[+][+]
+%global __requires_exclude ^libstdc[+][+]
 
 # Units, agents and messages name these folders, so they are the same on every distribution.
 %global programs %{_prefix}/sbin
@@ -31,11 +27,11 @@ Name:           diskhb
 Version:        0.7.1
 Release:        1%{?dist}
 Summary:        Corosync links and a quorum device over a shared disk
-License:        BSD-3-Clause
+License:        BSD-3-Clause AND GPL-3.0-or-later WITH GCC-exception-3.1
 Source0:        %{name}-%{version}.tar.gz
 
-BuildRequires:  cmake >= 3.22
-BuildRequires:  gcc-c++
+BuildRequires:  cmake >= 4.4
+BuildRequires:  gcc-c++ >= 16
 BuildRequires:  gzip
 BuildRequires:  scdoc
 %if 0%{?suse_version}
@@ -43,7 +39,7 @@ BuildRequires:  ninja
 %else
 BuildRequires:  ninja-build
 %endif
-BuildRequires:  %{boost}
+BuildRequires:  boost-devel >= 1.78
 BuildRequires:  cmake(CLI11)
 BuildRequires:  cmake(fmt)
 BuildRequires:  cmake(nlohmann_json)
@@ -118,7 +114,7 @@ stops diskhb-quorumd.
 %package devel
 Summary:        Messages between nodes over a shared disk: headers and library
 Provides:       diskhb-static = %{version}-%{release}
-Requires:       %{boost}
+Requires:       boost-devel >= 1.78
 Requires:       pkgconfig(blkid) pkgconfig(libcrypto) pkgconfig(libisal) pkgconfig(liburing) cmake(fmt)
 
 %description devel
@@ -131,7 +127,7 @@ over a shared block volume.
 %build
 %if %{undefined prebuilt}
 %set_build_flags
-cmake --preset product -DCMAKE_INSTALL_PREFIX=%{_prefix} -DCMAKE_INSTALL_LIBDIR:PATH=%{_lib} %{?boost_option}
+cmake --preset product -DCMAKE_INSTALL_PREFIX=%{_prefix} -DCMAKE_INSTALL_LIBDIR:PATH=%{_lib}
 cmake --build --preset product %{?_smp_mflags}
 %endif
 
@@ -224,6 +220,7 @@ systemctl --quiet --no-reload disable %{daemons} %{monitors} diskhb-drill.timer 
 %{units}/diskhb*
 %exclude %{units}/diskhb-attributes.service
 %{units}-preset/80-diskhb.preset
+%{_prefix}/lib/diskhb
 %{_prefix}/lib/sysusers.d/diskhb.conf
 %{_prefix}/lib/udev/rules.d/66-diskhb.rules
 %{_datadir}/bash-completion/completions/diskhb*

@@ -4,4 +4,4 @@ target_sources(diskhbd_parts PRIVATE control_protocol.cpp daemon.cpp last_resort
 
 add_executable(diskhbd main.cpp)
 target_link_libraries(diskhbd PRIVATE diskhbd_parts)
-install(TARGETS diskhbd DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
+install_program(diskhbd ${CMAKE_INSTALL_SBINDIR} diskhb)

@@ -21,4 +21,4 @@ target_sources(diskhb_command PRIVATE commands/override_verb.cpp commands/quorum
 
 add_executable(diskhb-quorumd main.cpp)
 target_link_libraries(diskhb-quorumd PRIVATE diskhb_quorumd)
-install(TARGETS diskhb-quorumd DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
+install_program(diskhb-quorumd ${CMAKE_INSTALL_SBINDIR} diskhb)

@@ -6,4 +6,4 @@ target_sources(diskhb_command PRIVATE commands/copy_verb.cpp)
 
 add_executable(diskhb-copyd daemon/copy_daemon.cpp daemon/main.cpp)
 target_link_libraries(diskhb-copyd PRIVATE diskhb_daemon diskhb_volume)
-install(TARGETS diskhb-copyd DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT diskhb)
+install_program(diskhb-copyd ${CMAKE_INSTALL_SBINDIR} diskhb)

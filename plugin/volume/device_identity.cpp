@@ -25,7 +25,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr int dm_depth_max = 8;
-constexpr std::uint32_t fuse_super_magic = 0x65735546;  // the headers of RHEL 9 lack it
 
 // 64-bit FNV-1a (Fowler, Noll, Vo). Sufficient because the names are not chosen by an attacker. The
 // result is part of the on-disk format, so it must not change.
@@ -147,7 +146,7 @@ bool is_numbered_by_client(const std::string& path) {
         return true;
     }
     constexpr std::array<std::uint32_t, 9> remote = {
-        fuse_super_magic, NFS_SUPER_MAGIC,  SMB_SUPER_MAGIC, CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC,
+        FUSE_SUPER_MAGIC, NFS_SUPER_MAGIC,  SMB_SUPER_MAGIC, CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC,
         V9FS_MAGIC,       CEPH_SUPER_MAGIC, AFS_SUPER_MAGIC, CODA_SUPER_MAGIC};
     return std::find(remote.begin(), remote.end(), static_cast<std::uint32_t>(facts.f_type)) !=
            remote.end();

@@ -13,16 +13,15 @@ set(sources
     engine/engine_doc_test.cpp engine/flush_policy_test.cpp engine/flusher_proof_test.cpp
     engine/flusher_test.cpp engine/poll_budget_test.cpp engine/loop_test.cpp
     engine/message_service_test.cpp engine/message_window_test.cpp engine/node_sites_test.cpp
-    engine/node_test.cpp engine/poll_policy_test.cpp engine/receive_queue_test.cpp
+    engine/poll_policy_test.cpp engine/receive_queue_test.cpp
     engine/receiver_test.cpp engine/ring_engine_test.cpp engine/send_queue_test.cpp
     engine/slot_watch_test.cpp engine/statistics_test.cpp device/volume_test.cpp
     device/volume_upgrade_test.cpp)
 list(TRANSFORM sources PREPEND ../unit/)
 add_executable(portable_tests plain_mutexes.cpp ${sources})
 set_target_properties(portable_tests PROPERTIES UNITY_BUILD OFF)
-target_link_libraries(portable_tests PRIVATE diskhb_test_support diskhb_volume GTest::gmock GTest::gtest_main)
-target_compile_options(portable_tests PRIVATE -Wno-restrict)
+target_link_libraries(portable_tests PRIVATE diskhb_test_support GTest::gmock GTest::gtest_main)
 target_precompile_headers(portable_tests PRIVATE ${library_headers} <gmock/gmock.h>)
 
 add_executable(exchange exchange.cpp plain_mutexes.cpp)
-target_link_libraries(exchange PRIVATE diskhb diskhb_flags)
+target_link_libraries(exchange PRIVATE diskhb diskhb_internal)

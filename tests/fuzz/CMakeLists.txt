@@ -38,12 +38,12 @@ else()
     add_executable(fuzz seeded_main.cpp)
     target_link_libraries(fuzz PRIVATE fuzz_flags diskhb_test_support diskhbd_parts diskhb_quorumd diskhb_setup diskhb_replaying)
     use_headers(diskhb_test_headers fuzz)
-    target_compile_options(fuzz PRIVATE -Og -Wno-restrict -Wno-missing-field-initializers)
+    target_compile_options(fuzz PRIVATE -Og -Wno-missing-field-initializers)
     target_link_libraries(fuzz PRIVATE GTest::gmock) # for the options of those headers
 endif()
 
-# Targets that share their sources. PARSERS: the sources of the product, for libFuzzer only; clang 14 cannot
-# compile all of them. EDITS: for each target in CTest.
+# Targets that share their sources. PARSERS: the sources of the product, for libFuzzer only, which
+# is faster without the others. EDITS: for each target in CTest.
 function(add_fuzz_targets group)
     cmake_parse_arguments(PARSE_ARGV 1 the "" "EDITS;DICTIONARY" "TARGETS;SOURCES;PARSERS")
     list(TRANSFORM the_PARSERS PREPEND ${PROJECT_SOURCE_DIR}/)

@@ -14,8 +14,17 @@ can_make_node() {
 # In a user namespace with a single user, root can neither change the account nor own the host's files.
 is_root() { ((EUID == 0)) && ! grep -qsE '^ *0 +[0-9]+ +1$' /proc/self/uid_map && can_make_node; }
 
+lacks_toolchain() {
+    local gcc cmake
+    gcc=$(${CXX:-c++} -dumpfullversion 2>/dev/null) || gcc=
+    cmake=$(cmake --version 2>/dev/null | sed -n 's/^cmake version //p') || cmake=
+    printf '16\n%s\n' "$gcc" | sort -VC && printf '4.4\n%s\n' "$cmake" | sort -VC ||
+        echo "GCC 16 and CMake 4.4 are needed, but ${CXX:-c++} is ${gcc:-no GCC} and cmake is ${cmake:-missing}:" \
+            "install them, for example by ha-configs/install-toolchain"
+}
+
 # lacks NEED...: prints each need that this host does not meet, with the remedy. A need is `namespaces`,
-# `root` (for which a user namespace is not enough), the build folder, a device, or a program.
+# `root` (for which a user namespace is not enough), `toolchain`, the build folder, a device, or a program.
 lacks() {
     local need
     for need in "$@"; do
@@ -27,6 +36,7 @@ lacks() {
             root)
                 is_root || echo "no root with CAP_SYS_ADMIN and CAP_NET_ADMIN: use sudo, or start the container with --privileged"
                 ;;
+            toolchain) lacks_toolchain ;;
             */build)
                 if ! mkdir -p "$need" 2>/dev/null || [[ $(find "$need" -maxdepth 1 ! -writable) ]]; then
                     echo "$need cannot be written: change its owner, or use a clone of your own"

@@ -129,12 +129,6 @@ foreach(program unit_tests single_threaded_tests)
     set_target_properties(${program} PROPERTIES UNITY_BUILD_MODE GROUP)
     use_headers(diskhb_test_headers ${program})
     target_compile_options(${program} PRIVATE -Og)
-    # GCC 12 wrongly reports overlapping copies for some string concatenations (GCC bug 105651).
-    target_compile_options(${program} PRIVATE -Wno-restrict)
-    if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
-        # GCC 14 wrongly reports a vector that a handler of Boost.Asio has captured.
-        target_compile_options(${program} PRIVATE -Wno-free-nonheap-object)
-    endif()
 endforeach()
 # The timeout is for hanging tests: the longest takes 20 s with ThreadSanitizer on a busy machine.
 set(properties ENVIRONMENT ${DISKHB_TEST_ENVIRONMENT} TIMEOUT 180)
@@ -153,7 +147,7 @@ if(DISKHB_SANITIZE MATCHES "thread")
     add_executable(engine_tests ${threaded_engine})
     target_link_libraries(engine_tests PRIVATE diskhb_test_support diskhb_volume GTest::gmock GTest::gtest_main)
     use_headers(diskhb_test_headers engine_tests)
-    target_compile_options(engine_tests PRIVATE -Og -Wno-restrict)
+    target_compile_options(engine_tests PRIVATE -Og)
     add_cases(engine_tests engine SUFFIX .engine_tests ${properties})
 endif()
 
@@ -164,8 +158,15 @@ add_executable(seal_tests device/key_file_test.cpp engine/node_seal_test.cpp
 target_link_libraries(seal_tests PRIVATE diskhb_test_support diskhb_quorumd
     GTest::gtest GTest::gmock GTest::gtest_main)
 use_headers(diskhb_test_headers seal_tests)
-target_compile_options(seal_tests PRIVATE -Og -Wno-restrict)
+target_compile_options(seal_tests PRIVATE -Og)
 add_cases(seal_tests unit ${properties})
+
+# It links the library as the program of a user does, and stands in for functions that sanitizers replace as well.
+if(NOT DISKHB_SANITIZE)
+    add_executable(clock_step_tests base/clock_step_test.cpp)
+    target_link_libraries(clock_step_tests PRIVATE diskhb::diskhb GTest::gtest_main)
+    add_cases(clock_step_tests unit TIMEOUT 180)
+endif()
 
 # A separate program, since it replaces operator new, which sanitizers do as well.
 if(NOT DISKHB_SANITIZE)

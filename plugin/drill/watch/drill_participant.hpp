@@ -24,10 +24,6 @@ namespace diskhb::drill {
 
 // Actions that a participant requests.
 struct send_to_group {
-    // Clang 14 cannot construct an aggregate in place.
-    template <std::convertible_to<group_message> Message>
-    explicit send_to_group(Message&& content) : message(std::forward<Message>(content)) {}
-
     group_message message;
 };
 struct cut_network {

@@ -21,8 +21,7 @@ target_link_libraries(diskhb-pacemaker-state PRIVATE
 target_compile_definitions(diskhb-pacemaker-state PRIVATE PCMK_ALLOW_DEPRECATED=0)
 # Pacemaker's .pc files list more libraries than this program uses, so link only the necessary ones.
 target_link_options(diskhb-pacemaker-state PRIVATE -Wl,--as-needed)
-install(TARGETS diskhb-pacemaker-state DESTINATION ${DISKHB_LIBEXEC_DIR}
-    COMPONENT resource-agents)
+install_program(diskhb-pacemaker-state ${DISKHB_LIBEXEC_DIR} resource-agents)
 
 # The unit beside Pacemaker.
 pkg_check_modules(pacemaker_fencing REQUIRED IMPORTED_TARGET pacemaker-fencing)
@@ -37,4 +36,4 @@ target_link_libraries(diskhb-attributes PRIVATE diskhb_cib_connection diskhb_pac
 target_link_options(diskhb-attributes PRIVATE -Wl,--as-needed)
 optimize_less(-Og diskhb-attributes)
 use_headers(diskhb_plugin_headers diskhb-attributes)
-install(TARGETS diskhb-attributes DESTINATION ${DISKHB_LIBEXEC_DIR} COMPONENT resource-agents)
+install_program(diskhb-attributes ${DISKHB_LIBEXEC_DIR} resource-agents)
