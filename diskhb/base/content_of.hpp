@@ -43,7 +43,7 @@ inline std::vector<std::filesystem::path> entries_of(const std::filesystem::path
 }
 
 inline std::optional<struct stat> stat_of(const std::string& path) {
-    struct stat facts {};
+    struct stat facts{};
     return ::stat(path.c_str(), &facts) == 0 ? std::optional(facts) : std::nullopt;
 }
 

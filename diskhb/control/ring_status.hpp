@@ -234,7 +234,7 @@ struct node_path_status {
     std::uint64_t packets_lost = 0;
     std::uint64_t packets_copied = 0;
     // Of the worst network to the node that this node finds faulty; otherwise empty and 0.
-    std::string interface {};
+    std::string interface{};
     double loss_ratio = 0;
     // Missing if this node cannot tell, as without its volume.
     std::optional<loss_status> lost{};

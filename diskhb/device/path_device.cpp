@@ -58,7 +58,7 @@ result<device_size> measure_block_device(int fd) noexcept {
 // Kernels before 6.1 and some file systems do not report the alignment; 4096 bytes are then
 // assumed.
 result<std::uint32_t> direct_io_alignment(int fd) noexcept {
-    struct statx facts {};
+    struct statx facts{};
     const long outcome = syscall(SYS_statx, fd, "", AT_EMPTY_PATH, STATX_DIOALIGN, &facts);
     if (outcome != 0 || (facts.stx_mask & STATX_DIOALIGN) == 0) {
         return file_block_bytes;
@@ -70,7 +70,7 @@ result<std::uint32_t> direct_io_alignment(int fd) noexcept {
 }
 
 result<device_size> measure(int fd) noexcept {
-    struct stat facts {};
+    struct stat facts{};
     if (fstat(fd, &facts) != 0) {
         return system_error(errno);
     }
@@ -88,14 +88,14 @@ result<device_size> measure(int fd) noexcept {
 }
 
 bool is_block_device(int fd) noexcept {
-    struct stat facts {};
+    struct stat facts{};
     return fstat(fd, &facts) == 0 && S_ISBLK(facts.st_mode);
 }
 
 // Block devices are identified by their device number and, because these numbers are reused, by the
 // kernel's disk sequence number (Linux 5.15).
 device_place place_of(int fd) noexcept {
-    struct stat facts {};
+    struct stat facts{};
     if (fstat(fd, &facts) != 0) {
         return {};
     }
@@ -167,7 +167,7 @@ open_file::~open_file() { close(fd_); }
 result<std::unique_ptr<block_device>> path_source::open() {
     // Check the type before opening: opening a FIFO blocks, and opening some character devices
     // (watchdog, tape) has side effects.
-    struct stat facts {};
+    struct stat facts{};
     if (stat(path_.c_str(), &facts) != 0) {
         return system_error(errno);
     }
@@ -200,7 +200,7 @@ boost::system::error_code claim(block_device& device, std::uint64_t offset,
     if (file == nullptr) {
         return {};
     }
-    struct flock range {};  // F_OFD_SETLK requires l_pid to be 0
+    struct flock range{};  // F_OFD_SETLK requires l_pid to be 0
     range.l_type = F_WRLCK;
     range.l_whence = SEEK_SET;
     range.l_start = static_cast<off_t>(offset);
@@ -218,7 +218,7 @@ bool may_hold_exclusively(dev_t number, const std::string& sys_root) {
 
 void hold_exclusively(block_device& device) {
     auto* const file = dynamic_cast<path_device*>(&device);
-    struct stat facts {};
+    struct stat facts{};
     if (file == nullptr || fstat(file->fd(), &facts) != 0 || !S_ISBLK(facts.st_mode) ||
         !may_hold_exclusively(facts.st_rdev, "/sys")) {
         return;
@@ -246,14 +246,14 @@ boost::system::error_code transfer(queue& on, const request& wanted,
 }
 
 aligned_buffer::aligned_buffer(std::size_t bytes)
-    : data_(static_cast<std::byte*>(::operator new (std::max<std::size_t>(bytes, 1),
-                                                    std::align_val_t{buffer_alignment_bytes}))),
+    : data_(static_cast<std::byte*>(::operator new(std::max<std::size_t>(bytes, 1),
+                                                   std::align_val_t{buffer_alignment_bytes}))),
       bytes_(bytes) {
     std::fill_n(data_.get(), bytes_, std::byte{0});
 }
 
 void aligned_buffer::release::operator()(std::byte* data) const noexcept {
-    ::operator delete (data, std::align_val_t{buffer_alignment_bytes});
+    ::operator delete(data, std::align_val_t{buffer_alignment_bytes});
 }
 
 }  // namespace diskhb::device

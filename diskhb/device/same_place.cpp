@@ -12,8 +12,8 @@ bool is_same_place(const std::string& left, const std::string& right) {
         std::filesystem::path(right).lexically_normal()) {
         return true;
     }
-    struct stat one {};
-    struct stat other {};
+    struct stat one{};
+    struct stat other{};
     if (stat(left.c_str(), &one) != 0 || stat(right.c_str(), &other) != 0) {
         return false;
     }

@@ -16,7 +16,7 @@ namespace {
 // volume. Usually, 66-diskhb.rules sets the group when udev processes an event for the device, but
 // formatting the volume on another node triggers no event on this node.
 std::string denied_text(const std::string& path) {
-    struct stat facts {};
+    struct stat facts{};
     const bool is_device = stat(path.c_str(), &facts) == 0 && S_ISBLK(facts.st_mode);
     return is_device ? fmt::format(
                            "Permission denied; run as root, or, if it is a volume, have udev give "

@@ -17,7 +17,7 @@ namespace diskhb::cli {
 namespace {
 
 void write_page(const std::string& path, const std::string& html) {
-    struct stat file {};
+    struct stat file{};
     if (stat(path.c_str(), &file) == 0 &&
         !(S_ISREG(file.st_mode) && (file.st_size == 0 || file_starts_with(path, page_start)))) {
         throw setup_error(

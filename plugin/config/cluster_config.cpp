@@ -66,7 +66,7 @@ std::string seal_record_path(unsigned link) {
 bool has_seal_record(unsigned link) { return access(seal_record_path(link).c_str(), F_OK) == 0; }
 
 bool is_loop_device(const std::string& path) {
-    struct stat facts {};
+    struct stat facts{};
     if (stat(path.c_str(), &facts) != 0 || !S_ISBLK(facts.st_mode)) {
         return false;
     }

@@ -148,7 +148,7 @@ control_server::control_server(asio::io_context& context, const char* program, s
         throw setup_error(exit_in_use, fmt::format("another {} is already using {}; stop it first",
                                                    program, path_));
     }
-    struct stat found {};
+    struct stat found{};
     if (lstat(path_.c_str(), &found) == 0 && !S_ISSOCK(found.st_mode)) {
         throw setup_error(
             exit_in_use,

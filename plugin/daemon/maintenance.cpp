@@ -31,7 +31,7 @@ bool is_outage_planned() {
         return true;
     }
     const owned_fd file(open(outage_lock_path, O_RDONLY | O_CLOEXEC));
-    struct flock lock {};
+    struct flock lock{};
     lock.l_type = F_RDLCK;
     return file && fcntl(file.get(), F_OFD_GETLK, &lock) == 0 && lock.l_type == F_WRLCK;
 }
@@ -39,7 +39,7 @@ bool is_outage_planned() {
 // Ignores errors: they only let the alerts return a few seconds early.
 owned_fd extend_planned_outage() {
     owned_fd file(open(outage_lock_path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
-    struct flock lock {};
+    struct flock lock{};
     lock.l_type = F_WRLCK;
     (void)fchmod(file.get(), 0644);
     (void)fcntl(file.get(), F_OFD_SETLK, &lock);

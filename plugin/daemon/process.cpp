@@ -73,7 +73,7 @@ class printable_logger : public spdlog::logger {
 
 bool is_journal(int fd) {
     const char* stream = std::getenv("JOURNAL_STREAM");
-    struct stat found {};
+    struct stat found{};
     return stream != nullptr && fstat(fd, &found) == 0 &&
            fmt::format("{}:{}", found.st_dev, found.st_ino) == stream;
 }
@@ -189,7 +189,7 @@ void end_at_the_latest(std::chrono::milliseconds after, int exit_code) {
     // A daemon that exits instead of entering maintenance has failed, so that systemd restarts it.
     late_exit_code =
         this_process_phase() == process_phase::entering_maintenance ? EXIT_FAILURE : exit_code;
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_handler = [](int) { _exit(late_exit_code); };
     (void)sigaction(SIGALRM, &action, nullptr);
     const auto us = std::chrono::microseconds(after).count();

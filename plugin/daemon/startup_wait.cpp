@@ -119,8 +119,7 @@ class startup_loop {
     startup_loop& operator=(const startup_loop&) = delete;
 
     bool run() {
-        handle_signals(
-            signals_, log_, [] {}, [this] { loop_.stop(); });
+        handle_signals(signals_, log_, [] {}, [this] { loop_.stop(); });
         feed_watchdog(loop_);
         step({});
         loop_.run();

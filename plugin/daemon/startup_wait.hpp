@@ -81,8 +81,8 @@ auto wait_for_config(const startup_options& options, Read read, spdlog::logger& 
     -> std::optional<decltype(read())> {
     // Shared, because an attempt that hangs in the resolver may outlive this function.
     auto config = std::make_shared<std::optional<decltype(read())>>();
-    const bool has_ended = wait_for_start(
-        options, [config, read] { config->emplace(read()); }, log);
+    const bool has_ended =
+        wait_for_start(options, [config, read] { config->emplace(read()); }, log);
     return has_ended ? std::move(*config) : std::nullopt;
 }
 

@@ -154,7 +154,7 @@ std::string to_text(const node_list_difference& difference) {
 
 bool is_in_force(const std::vector<conf_node>& nodes, const corosync::link_report& running) {
     const auto fits = [&](std::uint32_t node_id, const corosync::node_links& other,
-                          std::string corosync::link_state::*end) {
+                          std::string corosync::link_state::* end) {
         const auto is_written = [&](const std::string& written, const corosync::link_state& link) {
             const auto address = net::parse_ip_address(written);
             return link.enabled == !written.empty() &&
@@ -208,7 +208,7 @@ node_list_change take_nodes(const daemon_config& running, const daemon_config& r
 }
 
 node_list_watch::file_state node_list_watch::look_at_file() const {
-    struct stat found {};
+    struct stat found{};
     if (stat(path_.c_str(), &found) != 0) {
         return {};
     }

@@ -69,7 +69,7 @@ constexpr std::size_t count_max = std::same_as<Element, char>           ? text_b
                                   : std::same_as<Element, std::byte>    ? payload_bytes_max
                                   : std::same_as<Element, ring_view>    ? rings_max
                                   : std::same_as<Element, part_latency> ? latency_parts
-                                  : std::same_as<Element, tcp_book>     ? nodes_max* rings_max
+                                  : std::same_as<Element, tcp_book>     ? nodes_max * rings_max
                                                                         : nodes_max;
 template <class Element>
 using count_type =

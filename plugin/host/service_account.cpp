@@ -51,7 +51,7 @@ std::string why_closed_to_service(const std::string& path, volume_access how,
     if (known == nullptr || !is_closed(path, mode, *known)) {
         return {};
     }
-    struct stat facts {};
+    struct stat facts{};
     if (stat(path.c_str(), &facts) != 0 || !S_ISBLK(facts.st_mode)) {
         return fmt::format(
             "{}: the daemons' user {} is not allowed to open it: change its group to {}", path,

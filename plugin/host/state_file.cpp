@@ -28,7 +28,7 @@ state_file read_state_file(const std::string& folder, const std::string& name,
     }
     const owned_fd file(openat(parent.get(), name.c_str(),
                                O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
-    struct stat facts {};
+    struct stat facts{};
     if (!file || fstat(file.get(), &facts) != 0) {
         return failure(errno);
     }

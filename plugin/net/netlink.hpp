@@ -263,8 +263,7 @@ class netlink {
   private:
     using message_handler = std::function<void(const nlmsghdr&)>;
     // Sends the request, and reads until the acknowledgement or the end of the dump.
-    int talk(
-        nlmsghdr& request, const message_handler& handler = [](const nlmsghdr&) {});
+    int talk(nlmsghdr& request, const message_handler& handler = [](const nlmsghdr&) {});
     // Like talk(), but the handler gets a whole dump or nothing. Repeats a dump that is
     // interrupted because its objects change meanwhile (NLM_F_DUMP_INTR).
     int dump(nlmsghdr& request, const message_handler& handler);

@@ -157,8 +157,7 @@ quorum_daemon::quorum_daemon(const quorum_config& config, spdlog::logger& log)
 }
 
 int quorum_daemon::run() {
-    daemon::handle_signals(
-        signals_, log_, [this] { reload(); }, [this] { begin_stop(exit_ok); });
+    daemon::handle_signals(signals_, log_, [this] { reload(); }, [this] { begin_stop(exit_ok); });
     daemon::repeat(loop_, watch_interval, [this] { watch(); });
     daemon::repeat(loop_, std::chrono::milliseconds(500), [this] { follow_network(); });
     daemon::feed_watchdog(loop_);

@@ -21,7 +21,7 @@ struct network_finding {
     bool is_avoided = false;
     // Set by flow_watch: how Corosync's packets fare, and by which interface they leave.
     flow_verdict flow{};
-    std::string interface {};
+    std::string interface{};
     bool is_drilled = false;  // knet's pings may pass, although all else is dropped
 };
 using network_findings = std::map<net::ip_address, network_finding>;  // by the peer's address

@@ -288,7 +288,7 @@ way_times measure_way(const plan::setup_wish& wish, const health::ring_layout& r
     };
     const auto near = measure(ring.volume);
     const auto far = ring.copy_target.empty() ? cli::volume_times() : measure(ring.copy_target);
-    const auto one_way = [&](double cli::io_times::*which) {
+    const auto one_way = [&](double cli::io_times::* which) {
         // The data is at the other site when half of the write's time has passed.
         const double write_us =
             near.write.value_or(near.read).*which + far.write.value_or(far.read).*which / 2;

@@ -15,7 +15,7 @@ static_assert(std::atomic<bool>::is_always_lock_free);  // required in a signal 
 
 // Does not set SA_RESTART, so that a signal also interrupts a blocking call with EINTR.
 inline void catch_signals(std::initializer_list<int> signals) noexcept {
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_handler = [](int) { interrupted = true; };
     for (const int each : signals) {
         (void)sigaction(each, &action, nullptr);

@@ -141,7 +141,7 @@ volume::local_identity identity_by_names(const block_walk& found) {
 }
 
 bool is_numbered_by_client(const std::string& path) {
-    struct statfs facts {};
+    struct statfs facts{};
     if (statfs(path.c_str(), &facts) != 0) {
         return true;
     }
@@ -171,7 +171,7 @@ volume::device_report identify_block(dev_t number, const std::string& sys_root,
         return {};
     }
     if (const auto backing = first_line(device / "loop" / "backing_file"); !backing.empty()) {
-        struct stat facts {};
+        struct stat facts{};
         return stat(backing.c_str(), &facts) == 0 && S_ISREG(facts.st_mode)
                    ? identify_file(backing, facts, proc_root)
                    : volume::device_report{};
@@ -191,7 +191,7 @@ volume::device_report identify_block(dev_t number, const std::string& sys_root,
 
 volume::device_report identify_device(const std::string& path, const std::string& sys_root,
                                       const std::string& proc_root) {
-    struct stat facts {};
+    struct stat facts{};
     if (stat(path.c_str(), &facts) != 0) {
         return {};
     }

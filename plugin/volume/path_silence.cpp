@@ -193,7 +193,7 @@ std::vector<volume::path_silence> path_silences(const std::string& number,
 }
 
 std::string device_number(const std::string& path) {
-    struct stat facts {};
+    struct stat facts{};
     return stat(path.c_str(), &facts) == 0 && S_ISBLK(facts.st_mode)
                ? fmt::format("{}:{}", major(facts.st_rdev), minor(facts.st_rdev))
                : std::string();

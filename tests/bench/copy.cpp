@@ -72,8 +72,7 @@ template <class Transfer>
 nlohmann::json by_hand_stretch(node& writer, const round_options& rounds, Transfer transfer) {
     std::atomic<std::uint64_t> copied{0};
     const std::jthread feeder([&](std::stop_token stop) {
-        feed(
-            writer, [&copied] { return copied.load(std::memory_order_relaxed); }, stop);
+        feed(writer, [&copied] { return copied.load(std::memory_order_relaxed); }, stop);
     });
     const std::uint64_t start_ns = now_ns();
     while (now_ns() < start_ns + rounds.stretch_ms * 1'000'000ULL) {

@@ -27,7 +27,7 @@ struct device_counts {
 // /sys/dev/block/MAJOR:MINOR/stat: reads, merges, sectors, ms, writes, ... (the kernel's
 // Documentation/block/stat.rst). Returns nothing if the volume is a file.
 std::optional<device_counts> kernel_counts(const std::string& volume) {
-    struct stat status {};
+    struct stat status{};
     if (::stat(volume.c_str(), &status) != 0 || !S_ISBLK(status.st_mode)) {
         return std::nullopt;
     }

@@ -237,7 +237,7 @@ corosync_conf parse_corosync_conf(std::string_view text, const std::string& path
 std::string read_config_file(const std::string& path, const char* if_missing) {
     // Without O_NONBLOCK, opening a pipe would wait for a writer.
     const owned_fd file(open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
-    struct stat facts {};
+    struct stat facts{};
     ssize_t size =
         file && fstat(file.get(), &facts) == 0 && fcntl(file.get(), F_SETFL, 0) == 0 ? 1 : -1;
     std::string text;

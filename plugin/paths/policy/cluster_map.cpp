@@ -8,7 +8,7 @@ namespace diskhb::paths {
 
 cluster_map::cluster_map(std::uint32_t own_id,
                          std::map<std::uint32_t, const notes::path_view*> views,
-                         bool notes::path_entry::*joins)
+                         bool notes::path_entry::* joins)
     : own_id_(own_id), views_(std::move(views)), joins_(joins) {
     std::set<std::uint32_t> unplaced;
     for (const auto& [node_id, view] : views_) {

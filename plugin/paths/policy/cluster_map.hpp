@@ -22,7 +22,7 @@ class cluster_map {
     // `views`: of this node, and of each node that it hears on a ring; null if that node has none.
     // They must outlive the map. `joins`: what counts as a network.
     cluster_map(std::uint32_t own_id, std::map<std::uint32_t, const notes::path_view*> views,
-                bool notes::path_entry::*joins = &notes::path_entry::has_network);
+                bool notes::path_entry::* joins = &notes::path_entry::has_network);
 
     // The sides of the nodes in `views`: the largest first, then by their lowest id.
     const std::vector<network_side>& sides() const noexcept { return sides_; }
@@ -41,7 +41,7 @@ class cluster_map {
 
     std::uint32_t own_id_;
     std::map<std::uint32_t, const notes::path_view*> views_;
-    bool notes::path_entry::*joins_;
+    bool notes::path_entry::* joins_;
     std::vector<network_side> sides_;
 };
 

@@ -47,9 +47,7 @@ concept optional_value = boost::mp11::mp_similar<Value, std::optional<int>>::val
 template <class Value>
 concept value_pair = boost::mp11::mp_similar<Value, std::pair<int, int>>::value;
 template <class Value>
-concept value_list = requires(const Value& list) {
-    list.begin();
-};
+concept value_list = requires(const Value& list) { list.begin(); };
 
 // Calls visit(name, member). A type that arrives here without a description needs one of the macros
 // of choice/recorded.hpp.

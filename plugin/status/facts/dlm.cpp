@@ -18,8 +18,7 @@ using control::dlm_protocol;
 std::string last_value(const std::string& conf, const std::string& wanted, std::string value) {
     std::istringstream lines(conf);
     for (std::string line; std::getline(lines, line);) {
-        std::ranges::replace_if(
-            line, [](char c) { return c == '=' || c == ':'; }, ' ');
+        std::ranges::replace_if(line, [](char c) { return c == '=' || c == ':'; }, ' ');
         std::istringstream fields(line);
         if (std::string key; fields >> key && key == wanted) {
             fields >> value;

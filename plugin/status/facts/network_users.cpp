@@ -122,8 +122,7 @@ std::set<net::ip_address> drbd_addresses() {
     for (const auto& name : names_in("/etc/drbd.d", "")) {
         text += name.ends_with(".res") ? "\n" + content_of("/etc/drbd.d/" + name) : "";
     }
-    std::ranges::replace_if(
-        text, [](char c) { return c == ';' || c == '{' || c == '}'; }, ' ');
+    std::ranges::replace_if(text, [](char c) { return c == ';' || c == '{' || c == '}'; }, ' ');
     std::set<net::ip_address> addresses;
     std::istringstream lines(text);
     bool is_expected = false;

@@ -197,7 +197,7 @@ std::string others_text(const health::cluster_picture& picture, std::uint32_t no
                            : in_colour(colour::bad, fmt::format("not {}", fmt::join(missing, " ")));
 }
 
-std::vector<std::uint32_t> reached(const drill::view& view, bool watch::node_view::*way) {
+std::vector<std::uint32_t> reached(const drill::view& view, bool watch::node_view::* way) {
     std::vector<std::uint32_t> nodes;
     for (const auto& other : view.others) {
         if (other.*way) {

@@ -52,7 +52,7 @@ std::vector<watch::interconnect_event> alarm_gate::release(const watch::intercon
     };
     std::vector<watch::interconnect_event> events;
     const auto let_pass = [&](watch::interconnect_event_kind kind, node_set& held,
-                              bool history::proven_loss::*path) {
+                              bool history::proven_loss::* path) {
         watch::interconnect_event event{kind, {}};
         std::ranges::copy_if(held, std::back_inserter(event.node_ids),
                              [&](std::uint32_t node_id) { return proof_of(node_id).*path; });

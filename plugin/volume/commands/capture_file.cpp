@@ -53,7 +53,7 @@ std::string time_of(std::uint64_t time_ns) {
 // The packets of a sealed volume are written decrypted. Null after an error, with errno.
 std::FILE* open_privately(const std::string& path) {
     owned_fd file(open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
-    struct stat found {};
+    struct stat found{};
     if (!file || fstat(file.get(), &found) != 0 ||
         (S_ISREG(found.st_mode) &&
          (fchmod(file.get(), 0600) != 0 || ftruncate(file.get(), 0) != 0))) {

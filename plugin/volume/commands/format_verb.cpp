@@ -304,7 +304,7 @@ void report(const format_command& command, const format::superblock& made) {
 // Whether the device is neither a partition nor a logical volume, and so has no name that tools
 // show.
 bool is_whole_disk(const claim& claimed) {
-    struct stat facts {};
+    struct stat facts{};
     if (!claimed.is_block_device() || fstat(claimed.fd(), &facts) != 0) {
         return false;
     }

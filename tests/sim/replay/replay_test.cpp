@@ -257,8 +257,7 @@ std::vector<std::string> stored_names() {
 // A test's name has only letters, digits and underscores.
 std::string test_name(const testing::TestParamInfo<std::string>& file) {
     std::string name = file.param;
-    std::ranges::replace_if(
-        name, [](unsigned char each) { return std::isalnum(each) == 0; }, '_');
+    std::ranges::replace_if(name, [](unsigned char each) { return std::isalnum(each) == 0; }, '_');
     return name;
 }
 

@@ -59,9 +59,7 @@ std::vector<ringd::daemon_config> set_up(const line& the, const address_plan& pl
     for (unsigned node = 0; node < the.nodes; ++node) {
         all.push_back(ringd::config_in(root, path,
                                        {[&](const std::string&) { return conf; },
-                                        [&] {
-                                            return corosync::host_identity{name_of(node), {}};
-                                        },
+                                        [&] { return corosync::host_identity{name_of(node), {}}; },
                                         [](const std::string& text, net::ip_preference) {
                                             return net::parse_ip_address(text);
                                         },

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A step of the wall clock lengthens no timed wait, neither of the library nor of a program that uses
-// it. The host's clock stays: this program has its own copies of the C library's timed waits, which
-// act as the kernel does if the clock is set back during a wait on CLOCK_REALTIME.
+// A step of the wall clock lengthens no timed wait, neither of the library nor of a program that
+// uses it. The host's clock stays: this program has its own copies of the C library's timed waits,
+// which act as the kernel does if the clock is set back during a wait on CLOCK_REALTIME.
 #include <dlfcn.h>
 #include <gtest/gtest.h>
 #include <pthread.h>

@@ -50,9 +50,7 @@ constexpr const char* smallest = "[[ring]]\nlink = 1\nvolume = \"/dev/x\"\n";
 daemon::host_questions host_with(const std::string& conf, const std::string& name = "n1") {
     return {
         [conf](const std::string& path) { return corosync::parse_corosync_conf(conf, path); },
-        [name] {
-            return corosync::host_identity{name, {}};
-        },
+        [name] { return corosync::host_identity{name, {}}; },
         [](const std::string& text, net::ip_preference) { return net::parse_ip_address(text); }};
 }
 

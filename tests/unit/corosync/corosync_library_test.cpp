@@ -106,8 +106,7 @@ TEST_F(dispatcher_test, reports_a_lost_connection_once) {
 TEST_F(dispatcher_test, leaves_the_descriptor_open) {
     {
         corosync::dispatcher dispatcher(context_);
-        dispatcher.watch(
-            descriptor_, [] { return error_code{}; }, [](const error_code&) {});
+        dispatcher.watch(descriptor_, [] { return error_code{}; }, [](const error_code&) {});
     }
     context_.run();
     signal();

@@ -249,7 +249,7 @@ TEST_F(control_server_test, closes_the_longest_idle_connection_beyond_its_limit)
 
 TEST_F(control_server_test, is_open_to_root_and_its_group_only) {
     start();
-    struct stat found {};
+    struct stat found{};
     ASSERT_EQ(stat(path_.c_str(), &found), 0);
     EXPECT_EQ(found.st_mode & 0777U, 0660U);
 }

@@ -35,9 +35,7 @@ daemon_config config_of(const ids& nodes, const std::string& toml = one_ring,
         [&](const std::string& path) {
             return corosync::parse_corosync_conf(conf_of(nodes, network), path);
         },
-        [] {
-            return corosync::host_identity{"n1", {}};
-        },
+        [] { return corosync::host_identity{"n1", {}}; },
         [](const std::string& text, net::ip_preference) { return net::parse_ip_address(text); }};
     return parse_config(toml, "d.toml", host);
 }

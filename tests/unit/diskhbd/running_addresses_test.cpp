@@ -18,9 +18,7 @@ constexpr const char* conf =
 ringd::daemon_config config_with(const address_book& book) {
     const daemon::host_questions host{
         [](const std::string& path) { return corosync::parse_corosync_conf(conf, path); },
-        [] {
-            return corosync::host_identity{"n1", {}};
-        },
+        [] { return corosync::host_identity{"n1", {}}; },
         [](const std::string& text, net::ip_preference) {
             return net::parse_ip_address(text[0] == 'n' ? "192.0.2." + text.substr(1) : text);
         }};

@@ -97,8 +97,7 @@ TEST_F(send_queue_test, gives_relayed_frames_more_room_only_on_a_swift_volume) {
     const auto drain = [&] {
         std::vector<std::byte> area(capacity);
         std::size_t offset = 0;
-        return queue.drain(
-            area, offset, 0, [](const auto&) {}, [](const auto&) {});
+        return queue.drain(area, offset, 0, [](const auto&) {}, [](const auto&) {});
     };
     const std::size_t usual = fill(relayed_type);
     queue.set_swift(true);

@@ -34,7 +34,7 @@ class file_test : public testing::Test {
         return {std::istreambuf_iterator<char>(file), {}};
     }
     static mode_t mode(const fs::path& path) {
-        struct stat facts {};
+        struct stat facts{};
         EXPECT_EQ(stat(path.c_str(), &facts), 0);
         return facts.st_mode & 07777;
     }

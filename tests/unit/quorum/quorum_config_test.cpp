@@ -61,9 +61,7 @@ constexpr const char* smallest = "[quorum]\nvolumes = [\"/dev/q\"]\n";
 quorum_host host_with(const std::string& conf, const std::string& sbd = "") {
     return {
         {[conf](const std::string& path) { return corosync::parse_corosync_conf(conf, path); },
-         [] {
-             return corosync::host_identity{"n1", {}};
-         },
+         [] { return corosync::host_identity{"n1", {}}; },
          [](const std::string& text, net::ip_preference) { return net::parse_ip_address(text); }},
         [sbd] { return watchdog_of(sbd); }};
 }

@@ -25,9 +25,7 @@ class running_settings : public testing::Test {
                                               return corosync::parse_corosync_conf(text + "}\n",
                                                                                    path);
                                           },
-                                          [] {
-                                              return corosync::host_identity{"n1", {}};
-                                          },
+                                          [] { return corosync::host_identity{"n1", {}}; },
                                           [](const std::string& name, net::ip_preference) {
                                               return net::parse_ip_address(name);
                                           }};

@@ -261,11 +261,8 @@ TEST(sites, follow_from_who_sees_which_volume) {
                                           {7, "n7", "A", "", "A"},
                                           {7, "n7", "A", "B", ""},
                                           {7, "n7", "C", "A", "C"}}) {
-        EXPECT_THAT(
-            [&] {
-                sites::site_of({right[0], right[1], wrong}, "A");
-            },
-            ThrowsMessage<setup_error>(HasSubstr("n7")));
+        EXPECT_THAT([&] { sites::site_of({right[0], right[1], wrong}, "A"); },
+                    ThrowsMessage<setup_error>(HasSubstr("n7")));
     }
     EXPECT_THROW(sites::site_of({right[0], right[2]}, "A"), setup_error);
 }

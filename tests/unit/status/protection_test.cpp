@@ -44,7 +44,7 @@ class protection_test : public testing::Test {
         }
     }
 
-    void cut(std::uint32_t node_id, bool watch::node_view::*way) {
+    void cut(std::uint32_t node_id, bool watch::node_view::* way) {
         for (auto& [id, view] : picture_.views) {
             for (auto& other : view.others) {
                 other.*way = other.*way && id != node_id && other.node_id != node_id;

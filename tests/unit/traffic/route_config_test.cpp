@@ -47,9 +47,7 @@ constexpr const char* smallest =
 daemon_config parse(const std::string& text, const std::string& name = "n1") {
     const daemon::host_questions host = {
         [](const std::string& path) { return corosync::parse_corosync_conf(conf, path); },
-        [name] {
-            return corosync::host_identity{name, {}};
-        },
+        [name] { return corosync::host_identity{name, {}}; },
         [](const std::string& address, net::ip_preference) {
             return net::parse_ip_address(address);
         }};

@@ -78,7 +78,7 @@ condition statement_judge::on_network(const std::string& interface,
 statement_judge::claim statement_judge::of_interface(const history::topic& told,
                                                      unsigned node) const {
     const auto with = [&](auto holds) { return on_network(told.network, holds); };
-    const auto in = [&](node_set network_truth::*set) {
+    const auto in = [&](node_set network_truth::* set) {
         return with([=](const network_truth& net) { return has(net.*set, node); });
     };
     // The sensor of a node that is not heard cannot tell of the repair.

@@ -62,8 +62,7 @@ class lease_promise : public testing::Test {
 
     // Every 5 ms, all I/O of the lease completes, and votequorum accepts the vote that the lease
     // has decided on.
-    void run(
-        milliseconds duration, const std::function<void()>& meanwhile = [] {}) {
+    void run(milliseconds duration, const std::function<void()>& meanwhile = [] {}) {
         for (milliseconds passed(0); passed < duration; passed += milliseconds(5)) {
             now_ns_ += 5 * ms;
             if (std::exchange(is_writing_, false)) {

@@ -234,9 +234,8 @@ TEST(open_ballot, is_not_outbid_by_the_nodes_that_have_joined_it) {
     cluster.kill(3);
     cluster.form_ring({0, 1}, true);
     cluster.form_ring({2}, true);
-    EXPECT_TRUE(cluster.run_until(recovery_max(cluster.times()), [&] {
-        return all_vote(cluster, {0, 1});
-    }));
+    EXPECT_TRUE(cluster.run_until(recovery_max(cluster.times()),
+                                  [&] { return all_vote(cluster, {0, 1}); }));
     EXPECT_EQ(std::ranges::count(cluster.events(), lease_event::ballot_started), before + 1);
 }
 

@@ -28,9 +28,7 @@ daemon_config parse(const std::string& keys, const std::string& totem = "",
     }
     const daemon::host_questions host = {
         [&](const std::string& path) { return corosync::parse_corosync_conf(conf + "}\n", path); },
-        [] {
-            return corosync::host_identity{"n1", {}};
-        },
+        [] { return corosync::host_identity{"n1", {}}; },
         [&](const std::string& text, net::ip_preference) {
             if (lookups != nullptr) {
                 lookups->push_back(text);
