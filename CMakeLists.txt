@@ -154,6 +154,8 @@ endfunction()
 function(add_headers name)
     set(source ${CMAKE_CURRENT_BINARY_DIR}/${name}.cpp)
     file(CONFIGURE OUTPUT ${source} CONTENT "")
+    # Nothing links its object, in which the compiler would instantiate the headers' templates for seconds.
+    set_source_files_properties(${source} PROPERTIES COMPILE_OPTIONS -E)
     add_library(${name} OBJECT EXCLUDE_FROM_ALL ${source})
     target_link_libraries(${name} PRIVATE diskhb_flags)
     target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})

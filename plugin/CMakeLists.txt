@@ -20,7 +20,7 @@ function(add_folder target)
     set_property(GLOBAL APPEND PROPERTY diskhb_folders ${target})
 endfunction()
 # A further unity unit, FOLDER_NAME, in the library of each folder. It has compiler options of its own,
-# and a program links it only if it calls it. So the daemons link no unit `parts`.
+# and a program links it only if it calls it.
 function(add_units name)
     foreach(folder ${ARGN})
         add_library(${folder}_${name} OBJECT)
@@ -59,21 +59,22 @@ add_folder(diskhb_paths diskhb_ring diskhb_sensor)
 add_folder(diskhb_traffic diskhb_paths)
 add_folder(diskhb_sites diskhb_health diskhb_volume)
 add_folder(diskhb_quorum diskhb_ring)
-add_folder(diskhb_drill diskhb_health diskhb_volume)
 add_folder(diskhb_pacemaker diskhb_ring PRIVATE PkgConfig::xml)
-add_folder(diskhb_status diskhb_drill diskhb_pacemaker diskhb_quorum diskhb_traffic PRIVATE PkgConfig::isal)
-add_folder(diskhb_setup diskhb_sites diskhb_status)
+# What the preceding folders have for the command alone. It is one unit, since even an empty one takes seconds.
+add_folder(diskhb_parts diskhb_pacemaker diskhb_quorum diskhb_sites diskhb_traffic
+    PRIVATE PkgConfig::blkid PkgConfig::xml)
+target_compile_definitions(diskhb_parts PRIVATE DISKHB_LIBEXEC_DIR="${DISKHB_LIBEXEC_DIR}")
+add_folder(diskhb_drill diskhb_parts)
+add_folder(diskhb_status diskhb_drill PRIVATE PkgConfig::isal)
+add_folder(diskhb_setup diskhb_status)
 add_folder(diskhbd_parts diskhb_sites diskhb_traffic)
 # The daemon of the quorum disk stands apart from its folder's library, so that the command builds
 # without it.
 add_folder(diskhb_quorumd diskhb_quorum)
 
-add_units(parts diskhb_firewall diskhb_pacemaker diskhb_quorum diskhb_ring diskhb_sites diskhb_traffic
-    diskhb_volume)
 add_units(policy diskhb_paths diskhb_traffic)
 add_units(terms diskhb_quorum)
 add_units(lease diskhb_quorumd)
-target_compile_definitions(diskhb_pacemaker_parts PRIVATE DISKHB_LIBEXEC_DIR="${DISKHB_LIBEXEC_DIR}")
 
 foreach(folder cli command config control corosync daemon diskhbd drill firewall health history host net notes
         pacemaker paths plan quorum ring sensor setup sites status text traffic volume)
@@ -85,8 +86,7 @@ set(daemons diskhb_paths diskhb_quorumd diskhb_ring diskhb_sensor diskhb_traffic
 set(shared_and_mains diskhb_config diskhb_corosync diskhb_daemon diskhb_firewall diskhb_host
     diskhb_quorum diskhb_sites diskhb_volume diskhbd_parts diskhbd diskhb-quorumd diskhb-copyd)
 set(command diskhb_command diskhb_command_base diskhb_drill diskhb_health diskhb_history diskhb_pacemaker
-    diskhb_plan diskhb_setup diskhb_status diskhb_text diskhb_firewall_parts diskhb_pacemaker_parts
-    diskhb_quorum_parts diskhb_ring_parts diskhb_sites_parts diskhb_traffic_parts diskhb_volume_parts)
+    diskhb_plan diskhb_setup diskhb_status diskhb_text diskhb_parts)
 optimize_less(-O1 ${daemons})
 optimize_less(-Og ${shared_and_mains} ${command})
 use_headers(diskhb_library_headers ${pure})

@@ -14,7 +14,7 @@ target_sources(diskhb_quorumd_lease PRIVATE lease/block_chain.cpp lease/clock_wi
     lease/own_blocks.cpp lease/own_grant.cpp lease/poll_plan.cpp lease/standing_vote.cpp
     lease/succession.cpp lease/table_reader.cpp lease/volume_agreement.cpp lease/volume_change.cpp
     lease/vote_right.cpp lease/withdrawal.cpp)
-target_sources(diskhb_quorum_parts PRIVATE commands/quorum_metrics.cpp commands/quorum_status_text.cpp
+target_sources(diskhb_parts PRIVATE commands/quorum_metrics.cpp commands/quorum_status_text.cpp
     commands/volume_change.cpp facts/quorum_report.cpp facts/quorum_survey.cpp findings/quorum_check.cpp
     findings/quorum_waits.cpp setup/setup_quorum.cpp setup/wanted_quorum.cpp)
 target_sources(diskhb_command PRIVATE commands/override_verb.cpp commands/quorum_verb.cpp)

@@ -5,5 +5,5 @@ target_sources(diskhb_traffic PRIVATE packet_sender.cpp peer_table.cpp reconcile
 target_sources(diskhb_traffic_policy PRIVATE peers/host_policy.cpp peers/host_watch.cpp peers/own_subnets.cpp
     peers/peer_carrier.cpp peers/peer_policy.cpp peers/shared_subnets.cpp peers/subnet_list.cpp
     peers/subnet_watch.cpp)
-target_sources(diskhb_traffic_parts PRIVATE commands/peer_text.cpp commands/route_text.cpp)
+target_sources(diskhb_parts PRIVATE commands/peer_text.cpp commands/route_text.cpp)
 add_subdirectory(relay)

@@ -4,7 +4,6 @@ add_library(situation_truth STATIC chronicle.cpp hearing.cpp recorder.cpp statem
 target_link_libraries(situation_truth PUBLIC situation_protocol diskhb_history diskhb_pacemaker)
 add_executable(truth_sim main.cpp)
 target_link_libraries(truth_sim PRIVATE situation_truth)
-set_target_properties(situation_truth PROPERTIES UNITY_BUILD OFF)
 optimize_less(-Og situation_truth truth_sim)
 use_headers(diskhb_plugin_headers situation_truth)
 
