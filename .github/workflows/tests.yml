@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     container:
-      image: debian:12
+      image: debian:13
       # The cluster tests need namespaces, TUN, FUSE and loop devices.
       options: --privileged --init
     steps:
@@ -26,6 +26,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
+      - uses: ./.github/actions/tools
       - name: Build and test
         run: .ci/run
         env:
