@@ -15,7 +15,7 @@ import config
 import law
 from lab import BASE, Lab, is_up
 from sandbox import LabError, user_folder, wait_until
-from stalls import STALL_MS, StallWatch
+from stalls import NEAR_MISS, STALL_MS, StallWatch
 
 SOAK = os.environ.get("DISKHB_SOAK") == "1"
 LOGS = user_folder("diskhb-lab-logs")
@@ -26,7 +26,7 @@ BACKOFF_S = 11
 # Messages per second and node, for scenarios that are not about load. In the short run they share the
 # processors, and a Corosync that cannot keep up answers no queries.
 RATE = 1000 if SOAK else 200
-# A promised time fails at this multiple of its limit.
+# Up to this multiple of a promised time, a miss is near.
 TOLERANCE = 2
 
 
@@ -48,6 +48,7 @@ class Report:
         self.is_meant_to_fail = is_meant_to_fail
         self.stalls = stalls or StallWatch()
         self.problems = []
+        self.near_misses = []
         self.breaches = []
         self.began = time.monotonic()
 
@@ -106,8 +107,8 @@ class Report:
         self.check_exact(verdict, what)
 
     def expect_within(self, what, took_ms, expected_ms, since=None, until=None):
-        """Checks a promised time. It is slow above expected_ms, and fails above twice that, unless
-        the machine stalled during the wait. The wait lasted from `since` to `until`, in
+        """Checks a promised time. Each miss fails the scenario. It is a near miss up to twice the time, or
+        if the machine stalled during the wait. The wait lasted from `since` to `until`, in
         time.monotonic(); by default it has just ended."""
         self.measured(f"{what} [ms], expected at most", f"{took_ms:.0f}, {expected_ms:.0f}")
         if took_ms <= expected_ms:
@@ -119,6 +120,7 @@ class Report:
         if took_ms > TOLERANCE * expected_ms and not stall:
             self.check(False, text)
         else:
+            self.near_misses.append(text)
             print(f"  SLOW: {self.name}: {text}" + (f"; {stall}" if stall else ""), flush=True)
 
     def expect_gap(self, verdict, expected_ms, what="CPG stream"):
@@ -126,6 +128,16 @@ class Report:
         gap_ms, since = verdict["longest_gap_ms"], verdict["longest_gap_at"]
         self.expect_within(f"{what}: longest gap", gap_ms, expected_ms, since,
                            min(since + gap_ms / 1000, time.monotonic()))
+
+    def conclude(self) -> int:
+        """Prints the verdict; returns the exit code."""
+        if not self.problems and not self.near_misses:
+            print(f"{self.name}: passed in {time.monotonic() - self.began:.0f} s")
+            return 0
+        print(f"{self.name}: FAILED: " + "; ".join(self.problems + self.near_misses), flush=True)
+        if not self.problems:
+            print(NEAR_MISS + self.name, flush=True)
+        return law.EXIT_CODE if self.breaches else 1
 
 
 def only_timers_are_short(findings):
@@ -250,13 +262,9 @@ def run(name, body, kind=Lab, **lab_options):
         lab.on_failed_start = lambda: _keep_logs(lab, name)
         with lab:
             _play(lab, body, report)
-            if report.problems:
+            if report.problems or report.near_misses:
                 _show_stalls(lab, report)
                 _keep_logs(lab, name)
     except (LabError, OSError) as error:
         report.check(False, str(error))
-    if not report.problems:
-        print(f"{name}: passed in {time.monotonic() - report.began:.0f} s")
-        sys.exit(0)
-    print(f"{name}: FAILED: " + "; ".join(report.problems), flush=True)
-    sys.exit(law.EXIT_CODE if report.breaches else 1)
+    sys.exit(report.conclude())

@@ -10,6 +10,8 @@ from cost import cpu_ticks
 TICK_S = 0.05
 STALL_MS = 500
 STEAL_SHARE = 0.05
+# A test prints this if it fails only for times that a busy machine can have cost (tests/runner/README.md).
+NEAR_MISS = "NEAR MISS: "
 
 
 @dataclass(frozen=True)

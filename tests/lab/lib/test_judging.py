@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Tests what the lab counts as a breach, as a failure, and as only slow. Needs no cluster."""
+"""Tests what the lab counts as a breach, as a failure, and as a near miss. Needs no cluster."""
 import contextlib
 import io
 import os
@@ -12,7 +12,7 @@ import law
 from lab import SOURCE
 from quorum_scenario import Case
 from scenario import Report
-from stalls import StallWatch, Tick
+from stalls import NEAR_MISS, StallWatch, Tick
 from stream import Stream
 from watch import State
 
@@ -26,29 +26,28 @@ class Quiet(unittest.TestCase):
 
 
 class PromisedTimes(Quiet):
-    def problems(self, took_ms, *ticks):
-        """The problems of a wait with a limit of 1 s, which began at 100 s."""
+    def verdict(self, took_ms, *ticks, is_right=True):
+        """The exit code after a wait with a limit of 1 s, which began at 100 s, and whether it is told as a near miss."""
         report = Report("test")
         report.stalls.ticks = list(ticks)
-        report.expect_within("it", took_ms, 1000, until=100 + took_ms / 1000)
-        return report.problems
+        with contextlib.redirect_stdout(io.StringIO()) as printed:
+            report.expect_within("it", took_ms, 1000, until=100 + took_ms / 1000)
+            report.check(is_right, "another check")
+            return report.conclude(), f"\n{NEAR_MISS}" in printed.getvalue()
 
-    def test_is_slow_up_to_twice_the_limit(self):
-        self.assertFalse(self.problems(1000))
-        self.assertNotIn("SLOW", self.printed.getvalue())
-        self.assertFalse(self.problems(2000))
-        self.assertIn("SLOW", self.printed.getvalue())
+    def test_fails_above_the_limit_and_is_near_up_to_twice_that(self):
+        self.assertEqual([self.verdict(ms) for ms in (1000, 1001, 2000, 2001)], [(0, False), (1, True), (1, True), (1, False)])
 
-    def test_fails_above(self):
-        self.assertTrue(self.problems(2001))
+    def test_is_no_near_miss_beside_another_failure(self):
+        self.assertEqual(self.verdict(1001, is_right=False), (1, False))
 
-    def test_is_excused_by_a_stall_during_the_wait(self):
-        self.assertFalse(self.problems(2500, Tick(101, 101.7, 0)))
-        self.assertFalse(self.problems(2500, *(Tick(100 + n / 20, 100.05 + n / 20, 25) for n in range(40))))
+    def test_is_near_after_a_stall_during_the_wait(self):
+        self.assertEqual(self.verdict(2500, Tick(101, 101.7, 0)), (1, True))
+        self.assertEqual(self.verdict(2500, *(Tick(100 + n / 20, 100.05 + n / 20, 25) for n in range(40))), (1, True))
 
-    def test_is_not_excused_by_an_earlier_later_or_short_one(self):
+    def test_is_not_near_after_an_earlier_later_or_short_one(self):
         for tick in Tick(98, 100.1, 0), Tick(103, 105, 0), Tick(101, 101.2, 100):
-            self.assertTrue(self.problems(2500, tick), tick)
+            self.assertEqual(self.verdict(2500, tick), (1, False), tick)
 
     def test_sees_a_real_stall(self):
         watch, since = StallWatch(), time.monotonic()

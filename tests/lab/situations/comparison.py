@@ -44,7 +44,7 @@ from table import print_table
 
 PAF = "/usr/lib/ocf/resource.d/heartbeat/pgsqlms"
 SHOWN_DRAWN_MOST, SHRUNK_MOST = 50, 10
-ONLY_REAL = ("release", "compare", "resume", "programs", "new_controls", "busy")
+ONLY_REAL = ("release", "compare", "resume", "programs", "new_controls")
 
 
 def parse_arguments():
@@ -62,7 +62,6 @@ def parse_arguments():
     parser.add_argument("--resume", action="store_true", help="also take the kept results of these programs, and judge them again")
     parser.add_argument("--programs", choices=("0.7.0", "none"), help="judge that release; `none` judges a second control")
     parser.add_argument("--new-controls", action="store_true", help="play the controls again, although their results are kept")
-    parser.add_argument("--busy", action="store_true", help="other tests share the machine: a time that is barely missed is SLOW, and fails nothing")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), metavar="N", help="clusters or simulators side by side (default: one for each processor)")
     arguments = parser.parse_args()
     if arguments.count is not None and (arguments.seed is None or arguments.count < 1):
@@ -223,4 +222,4 @@ def main():
     else:
         report.print_text(arguments.listed)
     sys.stdout.flush()
-    return exit_code(report.lines, arguments.busy) or int(bool(report.unneeded)) or 130 * is_interrupted
+    return exit_code(report.lines) or int(bool(report.unneeded)) or 130 * is_interrupted

@@ -12,8 +12,8 @@ from situation import DATABASES, FENCE_DELAY_S, OF_A_SWITCH, WORK, other_of_two
 BOUND_S = 1
 NOISE_S = 3
 REAL_BOUND_S = BOUND_S + NOISE_S
-# A machine that other tests share can cause a miss of so much more.
-LOAD_S = 4
+# A miss of up to so much more fails, but is no breach: a machine that other tests share can cause it.
+NEAR_S = 4
 # Two nodes give each other up within some milliseconds. Each Pacemaker then takes up to 1.5 s to ask for a fencing.
 PARTING_S, ASKING_S = 0.25, 1.5
 QUICKER = "a shorter outage"
@@ -56,7 +56,7 @@ def _service_of(client):
 
 def _missed(harm, text, more_s, bound_s):
     if (excess_s := round(more_s - bound_s, 2)) > 0:
-        yield Finding(harm, text, round(more_s, 1), excess_s <= LOAD_S)
+        yield Finding(harm, text, round(more_s, 1), excess_s <= NEAR_S)
 
 
 def _waits(ours, control):

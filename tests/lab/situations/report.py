@@ -11,6 +11,7 @@ import law
 from judgement import Verdict
 from situation import fixed, parse
 from situation_lab import cannot_play
+from stalls import NEAR_MISS
 from table import print_table
 
 
@@ -75,7 +76,7 @@ class Report:
         for run in (each for each in runs if each.trace):
             print("  with diskhb:" if run is line.ours else "  the control:", *run.trace, sep="\n    ")
         for finding in line.findings:
-            print(f"  {'SLOW' if self.arguments.busy and finding not in line.breaches() else 'WRONG'}: {name}: {finding.text}")
+            print(f"  {'SLOW' if finding not in line.breaches() else 'WRONG'}: {name}: {finding.text}")
         for text in line.wrongs():
             print(f"  WRONG: {name}: {text}")
         if line.failure:
@@ -90,8 +91,12 @@ class Report:
             print("  shrunk:", shlex.join(["tests/situations", line.shrunk]), f"--simulate  # {reason}" if reason else "")
 
 
-def exit_code(lines, is_busy):
+def exit_code(lines):
     if breached := [line.situation.name for line in lines if line.breaches()]:
         print(f"{law.MARK}worse than the control: {', '.join(breached[:50])}", file=sys.stderr)
         return law.EXIT_CODE
-    return int(any(line.failure or line.wrongs() or line.findings and not is_busy for line in lines))
+    if any(line.failure or line.wrongs() for line in lines):
+        return 1
+    if near := [line.situation.name for line in lines if line.findings]:
+        print(NEAR_MISS + ", ".join(near), file=sys.stderr)
+    return int(bool(near))

@@ -14,6 +14,7 @@ from lines import Line, judged
 from outcome import Phase, Run
 from report import exit_code
 from situation import VALUES, WORK, Situation, fixed, parse
+from stalls import NEAR_MISS
 
 CLIENT = "web@near"
 
@@ -336,32 +337,38 @@ class Logs(unittest.TestCase):
 
 class ExitCode(unittest.TestCase):
     @staticmethod
-    def code(ours, line="", is_busy=False):
+    def code(ours, line=""):
         with contextlib.redirect_stderr(io.StringIO()):  # tests/run would take the report of a breach for a real one
-            return exit_code([judged(parse(line), ours, FAILS_OVER, lambda _: FAILS_OVER, ())], is_busy)
+            return exit_code([judged(parse(line), ours, FAILS_OVER, lambda _: FAILS_OVER, ())])
 
     def test_a_diskhb_that_does_nothing_fails_a_marked_line(self):
         self.assertEqual(self.code(FAILS_OVER), 0)
         for must in VALUES["must"][1:]:
-            self.assertEqual([self.code(FAILS_OVER, f"must={must}", True), self.code(UNHARMED, f"must={must}")], [1, 0], must)
+            self.assertEqual([self.code(FAILS_OVER, f"must={must}"), self.code(UNHARMED, f"must={must}")], [1, 0], must)
 
     def test_a_smaller_lead_does_not_stand_for_the_marked_one(self):
         spared = changed(FAILS_OVER, fenced=[])
         self.assertEqual([self.code(spared, f"must={must}") for must in ("be-better", "be-quicker", "stay")], [0, 1, 1])
 
-    def test_a_busy_machine_excuses_only_a_near_miss_of_a_time(self):
-        self.assertEqual([self.code(later_by(5)), self.code(later_by(5), is_busy=True)], [1, 0])
-        for ours in (later_by(9), changed(FAILS_OVER, fenced=["n2"])):
-            self.assertEqual(self.code(ours, is_busy=True), law.EXIT_CODE)
+    def test_a_near_miss_of_a_time_fails_and_a_clear_one_is_a_breach(self):
+        self.assertEqual([self.code(later_by(seconds)) for seconds in (4, 4.1, 8, 8.1)], [0, 1, 1, law.EXIT_CODE])
+        self.assertEqual(self.code(changed(FAILS_OVER, fenced=["n2"])), law.EXIT_CODE)
+
+    def test_a_near_miss_is_told_only_if_nothing_else_fails(self):
+        near, clear = (judged(parse(""), later_by(seconds), FAILS_OVER, None, ()) for seconds in (5, 9))
+        for lines, is_told in (([near], True), ([near, clear], False), ([near, Line(Situation(), failure="no set-up")], False), ([], False)):
+            with contextlib.redirect_stderr(io.StringIO()) as printed:
+                exit_code(lines)
+            self.assertEqual(printed.getvalue().startswith(NEAR_MISS), is_told)
 
     def test_nothing_excuses_the_simulator(self):
-        self.assertEqual(self.code(replace(later_by(1.1), is_real=False), is_busy=True), law.EXIT_CODE)
+        self.assertEqual(self.code(replace(later_by(1.1), is_real=False)), law.EXIT_CODE)
 
     def test_a_disagreement_fails(self):
-        self.assertEqual(exit_code([Line(Situation(), disagreements=["fenced"])], True), 1)
+        self.assertEqual(exit_code([Line(Situation(), disagreements=["fenced"])]), 1)
 
     def test_a_cluster_that_could_not_be_played_fails(self):
-        self.assertEqual(exit_code([Line(Situation(), failure="the set-up has failed")], True), 1)
+        self.assertEqual(exit_code([Line(Situation(), failure="the set-up has failed")]), 1)
 
 
 class KnownFailures(unittest.TestCase):

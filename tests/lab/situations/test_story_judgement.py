@@ -67,8 +67,8 @@ class Stories(unittest.TestCase):
         self.assertIn("had 1 before the death of n2", complaints(told(later=[CABLE])))
         self.assertIn("tells the death of n2 as", complaints(told(later=[{**DEATH, "networks": ["eth0"]}, CABLE])))
 
-    def test_a_wrong_story_fails_also_on_a_busy_machine(self):
-        self.assertEqual(exit_code([Line(parse(""), untold=["wrong"])], True), 1)
+    def test_a_wrong_story_fails(self):
+        self.assertEqual(exit_code([Line(parse(""), untold=["wrong"])]), 1)
 
 
 unittest.main(argv=["test_story_judgement.py"])
