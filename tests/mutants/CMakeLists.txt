@@ -4,9 +4,11 @@ add_test(NAME mutants.apply
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --build ${PROJECT_BINARY_DIR} --check)
 set_tests_properties(mutants.apply PROPERTIES LABELS mutants TIMEOUT 60)
 quick_tests(mutants.apply)
-# Tries three of these mutants, different ones each day; with DISKHB_SOAK, all.
-if(NOT DISKHB_SANITIZE)
-    add_test(NAME mutants.found
-        COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --build ${PROJECT_BINARY_DIR} --rotate 3)
-    set_tests_properties(mutants.found PROPERTIES LABELS mutants ${DISKHB_COMPUTES} TIMEOUT 7200)
+# Each mutant is a test. CTest asks for the list at each start, so it is never out of date.
+if(DISKHB_ALL_TESTS AND NOT DISKHB_SANITIZE)
+    set(script ${CMAKE_CURRENT_BINARY_DIR}/cases.cmake)
+    file(GENERATE OUTPUT ${script} CONTENT "execute_process(COMMAND [=[${CMAKE_CURRENT_SOURCE_DIR}/run]=]
+    --build [=[${PROJECT_BINARY_DIR}]=] --ctest OUTPUT_VARIABLE cases COMMAND_ERROR_IS_FATAL ANY)
+cmake_language(EVAL CODE \"\${cases}\")\n")
+    set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${script})
 endif()
