@@ -76,8 +76,3 @@ slow_tests(tools admin.agents admin.setup admin.setup_files.Shapes admin.setup_f
 foreach(part ring quorum tools)
     slow_tests(${part} admin.rootless ${daemons})
 endforeach()
-
-# What tests/run --full also runs on the other Debian suite.
-set_property(TEST admin.units admin.setup admin.tools admin.agents admin.packages
-    admin.first_setup.pcs admin.first_setup.crm admin.attributes admin.advice.networkd
-    admin.advice.network-manager APPEND PROPERTY LABELS smoke)

@@ -19,6 +19,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 BREACH = "echo 'BREACH OF THE LAW: two votes'; exit 99"
 FAILS_ONCE = "test -e failed || { touch failed; echo 'WRONG: too late'; exit 1; }"
+NEAR_MISS = "echo '  SLOW: it: 3 ms'; echo 'NEAR MISS: it'; exit 1"
 
 
 class SuiteTest(unittest.TestCase):
@@ -59,10 +60,10 @@ def paste(command):
 
 class Rules(SuiteTest):
     def test_repeats_a_cluster_test_once_and_lists_it_as_flaky(self):
-        self.add("good", "lab", "echo '  SLOW: good: 3 ms'")
+        self.add("good", "lab", "true")
         self.add("shaky", "lab", FAILS_ONCE)
         self.expect(0, ["good", "shaky", "shaky"])
-        self.assert_summary_has("FLAKY: shaky\n    WRONG: too late", "SLOW: good: 3 ms")
+        self.assert_summary_has("FLAKY: shaky\n    WRONG: too late")
 
     def test_fails_after_the_second_attempt(self):
         self.add("bad", "admin", "exit 1")
@@ -80,6 +81,60 @@ class Rules(SuiteTest):
         for name in names:
             self.add(name, "admin", "exit 1")
         self.expect(1, names)
+
+    def test_near_misses_are_repeated_alone_and_do_not_count_as_many_failures(self):
+        near, bad = ([f"{word}{number}" for number in range(count)] for word, count in (("near", 7), ("bad", 5)))
+        for name in near:
+            self.add(name, "admin", f"mkdir {name} 2>/dev/null && {{ {NEAR_MISS}; }}; mkdir alone && sleep 0.1 && rmdir alone")
+        for name in bad:
+            self.add(name, "admin", "exit 1")
+        self.expect(1, 2 * (near + bad))
+        self.assert_summary_has("7 flaky, 5 failed", "FLAKY: near0\n    SLOW: it: 3 ms")
+
+    def test_a_second_near_miss_fails(self):
+        self.add("slow", "admin", NEAR_MISS)
+        self.expect(1, ["slow", "slow"])
+        self.assert_summary_has("FAILED: slow\n    SLOW: it: 3 ms")
+
+    def test_a_near_miss_hides_no_breach(self):
+        self.add("broken", "admin", "echo 'NEAR MISS: it'; " + BREACH)
+        self.expect(99, ["broken"])
+
+    def test_a_drawn_test_is_repeated_and_replayed_with_its_seed(self):
+        (self.folder / "program").write_text(f'echo "$@" >>{self.folder}/drawn; exit 1')
+        choices = " ".join(f'"{self.folder}/program --ids {number}"' for number in range(500))
+        self.text = f"add_test(drawn {HERE}/draw sh {choices})\nset_tests_properties(drawn PROPERTIES LABELS admin)\n"
+        self.expect(1, [])
+        (command,) = self.commands()
+        seed = re.search(r"DISKHB_DRAW_SEED=(\d+) draws: ", self.printed)[1]
+        self.assertIn(f"DISKHB_DRAW_SEED={seed} ", command)
+        self.assertEqual(paste(command).returncode, 1)
+        self.assertEqual((self.folder / "drawn").read_text(), 3 * f"--ids {int(seed) % 500}\n")
+
+    def test_consecutive_seeds_draw_all_choices(self):
+        drawn = [paste(f"DISKHB_DRAW_SEED={seed} tests/runner/draw printf '%s, a b' c d") for seed in ("08", "9", "10", "x")]
+        self.assertEqual([(each.returncode, each.stdout.partition("\n")[2]) for each in drawn], [(0, "d"), (0, "a,b,"), (0, "c"), (2, "")])
+
+    def test_each_mutant_is_a_test(self):
+        self.text = paste(f"tests/mutants/run --build {self.folder} --ctest").stdout
+        (self.folder / "CTestTestfile.cmake").write_text(self.text)
+        listed = re.findall(r"#\d+: mutants\.(\S+)", paste(f"ctest --test-dir {self.folder} -N -L '^soak$'").stdout)
+        self.assertEqual(sorted(listed), sorted(path.stem for path in (ROOT / "tests/mutants/cases").iterdir()))
+
+    def test_a_crash_or_a_timeout_fails_whatever_the_test_prints(self):
+        forged = r"printf '\r1/3 Test #1: crash ....   Passed    0.01 sec\n\377'"
+        self.add("crash", "unit", f"{forged}; kill -SEGV $$")
+        self.add("hang", "unit", "exec sleep 100", "TIMEOUT 1")
+        self.add("name.with/odd+signs", "unit", "printf 'skipped: no end of line'")
+        self.expect(1, ["crash", "hang", "name.with/odd+signs"])
+        self.assert_summary_has("1 passed, 0 skipped, 0 flaky, 2 failed", "FAILED: crash", "FAILED: hang", "PARTLY SKIPPED: name.with/odd+signs")
+
+    def test_reads_the_results_that_depend_on_the_output(self):
+        self.add("lacking", "unit", "echo other", 'PASS_REGULAR_EXPRESSION "wanted"')
+        self.add("having", "unit", "echo unwanted", 'FAIL_REGULAR_EXPRESSION "unwanted"')
+        self.add("absent", "unit", "echo left out", 'SKIP_REGULAR_EXPRESSION "left out"')
+        self.expect(1, ["lacking", "having", "absent"])
+        self.assert_summary_has("0 passed, 1 skipped, 0 flaky, 2 failed", "FAILED: lacking\n    other", "SKIPPED: absent\n    left out")
 
     def test_a_breach_ends_running_tests_and_starts_no_more(self):
         self.add("running", "admin", "trap 'touch cleaned; exit' TERM; touch runs; while :; do sleep 0.05 & wait; done 2>/dev/null")
