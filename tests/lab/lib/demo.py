@@ -4,9 +4,11 @@
 With --two-sites, the cluster spans two sites that share no disk, and the link between their arrays
 is then cut as well."""
 import argparse
+import atexit
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import time
@@ -274,6 +276,8 @@ def show_history(result, screen):
 
 
 def main():
+    if copies := os.environ.pop("DISKHB_DEMO_COPIES", None):  # tests/demo has made this folder
+        atexit.register(shutil.rmtree, copies, ignore_errors=True)
     parser = argparse.ArgumentParser(prog="tests/demo", description=__doc__)
     parser.add_argument("--json", metavar="FILE", help="write what was measured to FILE")
     kinds = parser.add_mutually_exclusive_group()
