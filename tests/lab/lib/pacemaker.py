@@ -1,15 +1,17 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Runs Pacemaker on the nodes of a lab, and queries it. diskhb's agents are where its packages
 install them. The machine does not change: /usr/sbin and /usr/lib/ocf are overlays in each node.
+With DISKHB_NEWEST_AGENTS=1, IPaddr2 is that of Debian testing.
 """
 import os
 import re
+import subprocess
 import xml.etree.ElementTree as xml
 from concurrent.futures import ThreadPoolExecutor
 
 import systemd
 from lab import SOURCE
-from sandbox import wait_until
+from sandbox import LabError, wait_until
 
 LOG = "/var/log/pacemaker/pacemaker.log"
 DC_RESTS = os.path.join(SOURCE, "tests/support/dc-rests")
@@ -61,6 +63,17 @@ install -D -m 755 -t /usr/lib/ocf/resource.d/diskhb {agents}/ring {agents}/quoru
 install -D -m 644 {agents}/diskhb-agent.sh /usr/lib/ocf/lib/diskhb/diskhb-agent.sh
 install -m 755 {agents}/diskhb-alert /usr/sbin/diskhb-alert
 """
+# The agent gets the shell functions of its own release, and all other agents keep the host's.
+NEWEST_IPADDR2 = """
+cp -R "$1/lib/heartbeat" /usr/lib/ocf/lib/newest
+cp "$1/resource.d/heartbeat/IPaddr2" /usr/lib/ocf/lib/newest/
+cp /usr/lib/ocf/lib/heartbeat/ocf-directories /usr/lib/ocf/lib/newest/
+install /dev/stdin /usr/lib/ocf/resource.d/heartbeat/IPaddr2 <<'END'
+#!/bin/sh
+export OCF_FUNCTIONS_DIR=/usr/lib/ocf/lib/newest
+exec $OCF_FUNCTIONS_DIR/IPaddr2 "$@"
+END
+"""
 # dc-deadtime is how long a node waits for other nodes before it elects a DC. All nodes start at the
 # same time, so this can be shorter than the default, 20 s.
 CIB = """<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0">
@@ -68,6 +81,16 @@ CIB = """<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9" epoch="1" n
 <nvpair id="cib-bootstrap-options-dc-deadtime" name="dc-deadtime" value="5s"/>
 </cluster_property_set></crm_config><nodes/><resources/><constraints/></configuration><status/></cib>"""
 ENVIRONMENT = {"PCMK_logfile": LOG, "PCMK_logfacility": "none", "PCMK_debug": "no"}
+
+
+def newest_agents() -> str | None:
+    """The folder of tests/support/newest-agents, if the environment asks for them."""
+    if os.environ.get("DISKHB_NEWEST_AGENTS") != "1":
+        return None
+    done = subprocess.run([os.path.join(SOURCE, "tests/support/newest-agents")], text=True, capture_output=True, check=False)
+    if done.returncode != 0:
+        raise LabError(f"DISKHB_NEWEST_AGENTS is set, but they cannot be had: {done.stderr.strip()}")
+    return done.stdout.strip()
 
 
 class Pacemaker:
@@ -78,6 +101,7 @@ class Pacemaker:
         self.environment = dict(ENVIRONMENT)  # of the daemons
         self.record = os.path.join(lab.dir, "shared", FENCED)
         self.alert_file = os.path.join(lab.dir, "shared", ALERTS)
+        self.newest_agents = newest_agents()
         lab.last_checks.append(self.unrest)
 
     def start(self, fencing=ONLY_RECORD):
@@ -94,6 +118,8 @@ class Pacemaker:
             node.run(["sh", "-ec", SETUP.format(diskhb=self.lab.binary("bin/diskhb"),
                                                 copyd=self.lab.binary("bin/diskhb-copyd"),
                                                 cib=CIB, agents=os.path.join(SOURCE, "resource-agents"))])
+            if self.newest_agents:
+                node.run(["sh", "-ec", NEWEST_IPADDR2, "sh", self.newest_agents])
             agent = FENCE_AGENT.replace("FENCING", fencing).replace("RECORD", self.record)
             with open(node.holder.path("/usr/sbin/fence_lab"), "w", encoding="utf-8") as file:
                 file.write(agent)
