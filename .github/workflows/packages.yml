@@ -19,7 +19,7 @@ jobs:
     container:
       image: debian:${{ matrix.debian }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/tools
       - name: Build the packages
         run: ha-configs/build-packages
@@ -38,7 +38,7 @@ jobs:
             name=${package##*/}
             cp "$package" "build/upload/${name%.*}.debian$DEBIAN.${name##*.}"
           done
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: debian${{ matrix.debian }}
           path: build/upload
@@ -51,7 +51,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           merge-multiple: true
       - name: Write the checksums

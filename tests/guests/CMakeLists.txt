@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Emulated machines take long: only with tests/run --soak. Skipped where there is no QEMU.
+# Emulated machines take long: only with tests/run --full. Skipped where there is no QEMU.
 add_test(NAME guests COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run)
 set_tests_properties(guests PROPERTIES
     LABELS soak

@@ -9,7 +9,7 @@ runs:
       run: |
         apt-get update
         apt-get install -y --no-install-recommends ca-certificates
-    - uses: mamba-org/setup-micromamba@v2
+    - uses: mamba-org/setup-micromamba@v3
       with:
         micromamba-binary-path: /usr/local/bin/micromamba
         init-shell: none
