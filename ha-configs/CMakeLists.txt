@@ -18,6 +18,17 @@ set(own_libraries ${PROJECT_BINARY_DIR}/lib/diskhb)
 file(MAKE_DIRECTORY ${own_libraries})
 execute_process(COMMAND ${CMAKE_STRIP} -o ${own_libraries}/libstdc++.so.6 ${libstdcxx} COMMAND_ERROR_IS_FATAL ANY)
 install(FILES ${own_libraries}/libstdc++.so.6 DESTINATION lib/diskhb COMPONENT diskhb)
+# build-packages names the sources, for tests/demo. Any other installation overwrites the record with "unknown".
+install(CODE [[
+    set(digest unknown)
+    if(DEFINED ENV{DISKHB_SOURCE_DIGEST})
+        set(digest $ENV{DISKHB_SOURCE_DIGEST})
+    endif()
+    set(record "${CMAKE_INSTALL_PREFIX}/share/diskhb/source-digest")
+    file(WRITE "$ENV{DESTDIR}${record}" "${digest}\n")
+    file(CHMOD "$ENV{DESTDIR}${record}" PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)
+    list(APPEND CMAKE_INSTALL_MANIFEST_FILES "${record}")
+]] COMPONENT diskhb)
 # The daemons look in /etc, whatever the prefix.
 install(DIRECTORY DESTINATION /etc/diskhb COMPONENT diskhb)
 install(FILES bash-completion DESTINATION share/bash-completion/completions RENAME diskhb
