@@ -15,6 +15,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from lab import SOURCE, build_dir
 from measure import RESULT
 from outcome import Run
+from pacemaker import newest_agents
 from sandbox import LabError, user_folder
 
 HERE = pathlib.Path(__file__).parent
@@ -38,6 +39,8 @@ def _digest(paths, *more):
 def folder_of_controls():
     """Its name stands for all that a control depends on, besides its situation. It is the same in each checkout."""
     versions = subprocess.run(["sh", "-c", 'dpkg-query -W "$@" || rpm -q "$@"', "sh", *PACKAGES], capture_output=True, check=False).stdout
+    if agents := newest_agents():
+        versions += pathlib.Path(agents, "version").read_bytes()
     own = [path for path in HERE.iterdir() if path.name not in ONLY_JUDGING + ONLY_WITH_DISKHB]
     return KEPT / _digest([*own, *(HERE.parent / "lib" / name for name in LIB_OF_CONTROLS)], versions, str(platform.uname()).encode())
 
