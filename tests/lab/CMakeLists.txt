@@ -6,6 +6,7 @@ target_include_directories(cpg_stream PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(cpg_stream PRIVATE diskhb_internal PkgConfig::cpg PkgConfig::quorum
     PkgConfig::corosync_common PkgConfig::isal CLI11::CLI11 nlohmann_json::nlohmann_json)
 use_headers(diskhb_plugin_headers cpg_stream)
+target_link_options(cpg_stream PRIVATE -static-libstdc++)  # it also runs in machines that lack the compiler
 
 add_executable(quorum_watch programs/quorum_watch.cpp)
 target_link_libraries(quorum_watch PRIVATE diskhb_flags PkgConfig::quorum PkgConfig::votequorum
