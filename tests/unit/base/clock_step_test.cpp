@@ -69,7 +69,7 @@ TEST(clock_step, does_not_delay_the_timeout_of_a_node) {
     options.peers = {2};
     diskhb::node node("/nonexistent", options);
     std::array<std::byte, 64> buffer{};
-    expect_no_delay([&] { EXPECT_FALSE(node.receive_message(buffer, asked)); });
+    expect_no_delay([&] { EXPECT_FALSE(node.receive(buffer, asked)); });
 }
 
 TEST(clock_step, does_not_delay_a_condition_variable) {
