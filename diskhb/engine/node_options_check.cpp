@@ -41,7 +41,7 @@ void check_receive_from(const node_options& options, const std::string& send_vol
                                                        each.path));
         }
         for (const std::uint32_t id : each.nodes) {
-            if (std::count(options.peers.begin(), options.peers.end(), id) == 0) {
+            if (!std::ranges::contains(options.peers, id)) {
                 throw setup_error(
                     exit_config,
                     fmt::format("node {}, listed for receive volume {}, is not a peer of this node",
@@ -99,10 +99,10 @@ node_options checked_options(node_options options, const std::string& send_volum
     std::sort(options.peers.begin(), options.peers.end());
     const auto last = std::unique(options.peers.begin(), options.peers.end());
     options.peers.erase(last, options.peers.end());
-    if (options.node_id == 0 || std::count(options.peers.begin(), options.peers.end(), 0U) != 0) {
+    if (options.node_id == 0 || std::ranges::contains(options.peers, 0U)) {
         throw setup_error(exit_config, "node id 0 is invalid: node ids start at 1");
     }
-    if (std::count(options.peers.begin(), options.peers.end(), options.node_id) != 0) {
+    if (std::ranges::contains(options.peers, options.node_id)) {
         throw setup_error(
             exit_config,
             fmt::format("node id {} is used by both this node and a peer", options.node_id));

@@ -14,7 +14,7 @@ void ring_engine::set_peers(const std::vector<std::uint32_t>& peers,
     peers_.clear();
     for (const std::uint32_t id : peers) {
         const auto found = std::find_if(from.begin(), from.end(), [id](const auto& each) {
-            return std::find(each.nodes.begin(), each.nodes.end(), id) != each.nodes.end();
+            return std::ranges::contains(each.nodes, id);
         });
         peers_[id] = found == from.end() ? 0 : 1 + static_cast<std::size_t>(found - from.begin());
     }

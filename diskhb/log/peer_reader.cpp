@@ -259,7 +259,7 @@ void peer_reader::start_behind(const newcomer& first) noexcept {
 }
 
 bool peer_reader::is_former(std::uint64_t incarnation) const noexcept {
-    return std::find(former_.begin(), former_.end(), incarnation) != former_.end();
+    return std::ranges::contains(former_, incarnation);
 }
 
 void peer_reader::skip_to_tail_if_lapped() noexcept {

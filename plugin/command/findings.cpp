@@ -25,7 +25,7 @@ void finding_list::add(finding found) {
     found.text = printable(found.text);
     found.fix = printable(found.fix);
     found.subject = found.subject.empty() ? subject_ : printable(found.subject);
-    if (std::ranges::count(list_, found.line(), &finding::line) == 0) {
+    if (!std::ranges::contains(list_, found.line(), &finding::line)) {
         list_.push_back(std::move(found));
     }
 }

@@ -35,9 +35,7 @@ std::string syntax_error_text(std::string_view text, const toml::parse_error& er
     std::string reason(error.description());
     const auto equals = std::min(line.find_first_of("=\"'"), line.size());
     const auto value = line[equals] == '=' ? boost::trim_copy(line.substr(equals + 1)) : "";
-    const auto is_in_line = [&](const char* quote) {
-        return line.find(quote) != std::string::npos;
-    };
+    const auto is_in_line = [&](const char* quote) { return line.contains(quote); };
     if (std::ranges::any_of(std::array{"“", "”", "„", "‘", "’"}, is_in_line)) {
         reason += "; replace typographic quotes by straight quotes (\")";
     } else if (!value.empty() && value.find_first_of("\"'{0123456789") != 0) {
@@ -135,7 +133,7 @@ toml::table parse_toml(std::string_view text, const std::string& path) {
     const std::vector<std::string> known = {"corosync", "control", "process", "ring",   "route",
                                             "quorum",   "paths",   "seal",    "cluster"};
     for (const auto& [key, node] : root) {
-        if (std::ranges::count(known, key.str()) == 0) {
+        if (!std::ranges::contains(known, key.str())) {
             top_of(root, path)
                 .fail(key,
                       "is not a valid table; valid tables are [corosync], [cluster], [control], "
@@ -215,11 +213,11 @@ std::string read_socket(toml_section& section, const char* fallback) {
 
 void refuse_invisible(const std::string& path, const std::vector<std::string>& volumes) {
     for (const auto& volume : volumes) {
-        const char* const what =
-            volume.ends_with(' ')                        ? "ends with a blank"
-            : volume.find("\u00a0") != std::string::npos ? "has a no-break space"
-            : printable(volume) != volume ? "has a tab or another invisible character, shown as ?"
-                                          : nullptr;
+        const char* const what = volume.ends_with(' ')       ? "ends with a blank"
+                                 : volume.contains("\u00a0") ? "has a no-break space"
+                                 : printable(volume) != volume
+                                     ? "has a tab or another invisible character, shown as ?"
+                                     : nullptr;
         if (what != nullptr && access(volume.c_str(), F_OK) != 0) {
             throw setup_error(
                 exit_config,

@@ -57,7 +57,7 @@ std::vector<std::string> host_config::shared_volumes() const {
     for (const auto& ring : rings) {
         std::copy_n(ring.written.begin(), ring.written.empty() ? 0 : 1, std::back_inserter(all));
     }
-    all.insert(all.end(), quorum_volumes.begin(), quorum_volumes.end());
+    all.append_range(quorum_volumes);
     return all;
 }
 

@@ -21,9 +21,7 @@ std::string plain_name(daemon::toml_section& section) {
     return name;
 }
 
-bool is_ipv6(daemon::toml_section& host) {
-    return host.required_text("address").find(':') != std::string::npos;
-}
+bool is_ipv6(daemon::toml_section& host) { return host.required_text("address").contains(':'); }
 
 // These addresses are never routed (RFC 2544).
 std::string ring_prefix(unsigned link) { return fmt::format("198.18.{}.", link); }

@@ -29,7 +29,7 @@ void add_link_paths(const nodelist_facts& facts, unsigned link, peer_config& pee
         const auto address = link_address(facts, node, link);
         if (own && address && address != own && address->family == own->family &&
             node.node_id != facts.node_id &&
-            std::ranges::count(peers.paths, *address, &peer_path::address) == 0) {
+            !std::ranges::contains(peers.paths, *address, &peer_path::address)) {
             peers.paths.push_back({node.node_id, node.name, *own, *address, link});
         }
     }
@@ -136,7 +136,7 @@ void read_ports(daemon::toml_section& section, const corosync::corosync_conf& co
 
 std::uint16_t free_peer_port(const corosync::corosync_conf& conf) {
     auto port = peer_port_default;
-    while (std::ranges::count(conf.links, port, &corosync::knet_link::port) != 0) {
+    while (std::ranges::contains(conf.links, port, &corosync::knet_link::port)) {
         --port;
     }
     return port;

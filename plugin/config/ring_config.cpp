@@ -86,7 +86,7 @@ void read_addresses(const daemon::toml_section& section, const corosync::corosyn
                                              local.node_id, node.node_id, conf.path, ring.link));
         }
         if (address == ring.address ||
-            std::ranges::count(ring.peers, address, &ring_peer::address) != 0) {
+            std::ranges::contains(ring.peers, address, &ring_peer::address)) {
             section.fail("link",
                          fmt::format("address {} of node {} in {}:{} is used twice on link {}",
                                      net::to_string(address), node.node_id, conf.path, node.line,
@@ -172,7 +172,7 @@ void refuse_twins(const daemon::toml_section& section, const std::vector<ring_co
         }
         const auto theirs = volume_paths(ring.roles);
         for (const auto& path : volume_paths(added.roles)) {
-            if (std::find(theirs.begin(), theirs.end(), path) != theirs.end()) {
+            if (std::ranges::contains(theirs, path)) {
                 section.fail(added.roles.is_shared ? "volume" : "send_volume",
                              fmt::format("two rings use the same volume {}; give each ring its own "
                                          "volume, so that one failure does not stop both",

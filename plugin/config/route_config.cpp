@@ -45,7 +45,7 @@ std::vector<net::ip_prefix> read_prefixes(daemon::toml_section& section) {
         if (!prefixes.empty() && prefix->address.family != prefixes.front().address.family) {
             section.fail("prefixes", "IPv4 and IPv6 prefixes need separate [[route]] tables");
         }
-        if (std::count(prefixes.begin(), prefixes.end(), *prefix) != 0) {
+        if (std::ranges::contains(prefixes, *prefix)) {
             section.fail("prefixes", fmt::format("\"{}\" is listed twice", text));
         }
         prefixes.push_back(*prefix);
@@ -100,7 +100,7 @@ std::string read_ring(daemon::toml_section& section, const std::vector<std::stri
         }
         return rings.front();
     }
-    if (std::find(rings.begin(), rings.end(), *name) == rings.end()) {
+    if (!std::ranges::contains(rings, *name)) {
         section.fail("ring",
                      fmt::format("no [[ring]] has that interface; the configured ones are {}",
                                  fmt::join(rings, ", ")));
@@ -120,7 +120,7 @@ std::vector<std::uint32_t> read_nodes(daemon::toml_section& section, const char*
         if (conf.find_node(node_id) == nullptr) {
             section.fail(key, fmt::format("there is no node {} in {}", node_id, conf.path));
         }
-        if (std::count(nodes.begin(), nodes.end(), node_id) != 0) {
+        if (std::ranges::contains(nodes, node_id)) {
             section.fail(key, fmt::format("node {} is listed twice", node_id));
         }
         nodes.push_back(node_id);
@@ -185,7 +185,7 @@ void read_users(daemon::toml_section& section, const corosync::corosync_conf& co
                 fmt::format("node {} has no carrier: 'carriers' lists only the node itself", id));
         }
         const auto source = source_of(section, sources, conf, *conf.find_node(id), route, host);
-        if (std::ranges::count(route.users, source, &route_user::source) != 0) {
+        if (std::ranges::contains(route.users, source, &route_user::source)) {
             section.fail("sources",
                          fmt::format("address {} is used twice", net::to_string(source)));
         }
@@ -239,7 +239,7 @@ void refuse_twins(const daemon::toml_section& section, const std::vector<route_c
                 continue;
             }
             for (const auto& prefix : added.prefixes) {
-                if (std::count(other.prefixes.begin(), other.prefixes.end(), prefix) != 0) {
+                if (std::ranges::contains(other.prefixes, prefix)) {
                     section.fail("prefixes",
                                  fmt::format("node {} already uses prefix {} in route {}",
                                              user.node_id, net::to_string(prefix), other.name));
@@ -267,7 +267,7 @@ const route_user* route_config::user(std::uint32_t node_id) const noexcept {
 }
 
 bool route_config::is_carrier(std::uint32_t node_id) const noexcept {
-    return std::find(carriers.begin(), carriers.end(), node_id) != carriers.end();
+    return std::ranges::contains(carriers, node_id);
 }
 
 std::vector<net::ip_address> cluster_addresses(const corosync::corosync_conf& conf,

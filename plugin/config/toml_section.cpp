@@ -56,8 +56,7 @@ std::vector<std::string> toml_section::keys() const {
 
 std::optional<std::string> toml_section::text(std::string_view key) {
     const auto* value = take_as<std::string>(key, "a string in quotes");
-    if (value != nullptr &&
-        (value->get().empty() || value->get().find('\0') != std::string::npos)) {
+    if (value != nullptr && (value->get().empty() || value->get().contains('\0'))) {
         fail(key, "must be a non-empty string without NUL bytes");
     }
     return table_[key].value<std::string>();
@@ -127,7 +126,7 @@ std::optional<std::vector<std::string>> toml_section::texts(std::string_view key
     std::vector<std::string> values;
     for (const auto& element : *array) {
         const auto value = element.value_exact<std::string>();
-        if (!value || value->empty() || value->find('\0') != std::string::npos) {
+        if (!value || value->empty() || value->contains('\0')) {
             fail(key, "must contain only non-empty strings in quotes");
         }
         values.push_back(*value);

@@ -40,7 +40,7 @@ struct link_report {
     // This node's addresses on the links, but for those with a bit in `skipped`.
     std::map<unsigned, net::ip_address> local_addresses(unsigned skipped) const;
     bool is_in_maintenance(std::uint32_t node_id) const {
-        return std::ranges::find(in_maintenance, node_id) != in_maintenance.end();
+        return std::ranges::contains(in_maintenance, node_id);
     }
 };
 

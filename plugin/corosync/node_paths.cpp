@@ -13,7 +13,7 @@ std::vector<node_path> paths_of(const link_report& report,
         path.node_id = node.node_id;
         for (std::size_t link = 0; link < node.links.size(); ++link) {
             if (node.links[link].connected) {
-                const bool is_ring = std::ranges::count(ring_links, link) != 0;
+                const bool is_ring = std::ranges::contains(ring_links, link);
                 path.on_network = path.on_network || !is_ring;
                 path.on_ring = path.on_ring || is_ring;
             }

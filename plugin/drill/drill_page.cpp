@@ -167,7 +167,7 @@ page_facts corosync_facts(const drill_facts& facts) {
     }
     for (unsigned number = 0; number < facts.conf.links.size(); ++number) {
         if (const auto& link = facts.conf.links[number]; link.configured) {
-            const bool is_ring = std::ranges::count(facts.ring_links, number) != 0;
+            const bool is_ring = std::ranges::contains(facts.ring_links, number);
             list.emplace_back(
                 fmt::format("Link {} ({})", number, is_ring ? "ring" : "network"),
                 fmt::format("priority {}, ping interval {} ms, ping timeout {} ms, pong count {}",

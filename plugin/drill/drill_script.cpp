@@ -100,7 +100,7 @@ void drill_script::stop(const std::string& why) {
 void drill_script::on_message(const corosync::group_member& from, const group_message& message) {
     const auto is_ours = [&](const auto* report) {
         return report && report->drill == plan_.drill &&
-               std::ranges::count(plan_.participants, from) != 0;
+               std::ranges::contains(plan_.participants, from);
     };
     if (const auto* const report = std::get_if<drill_report>(&message); is_ours(report)) {
         reports_.insert_or_assign(from.node_id, *report);

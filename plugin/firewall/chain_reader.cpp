@@ -193,7 +193,7 @@ bool chain_reader::may_drop(const hooked_chain& chain, const std::vector<std::st
     const auto take = [&](const nlmsghdr& rule) {
         const rule_effect found = effect_of(rule, interfaces);
         is_found |= found.may_drop;
-        if (!found.leads_to.empty() && std::ranges::count(names, found.leads_to) == 0) {
+        if (!found.leads_to.empty() && !std::ranges::contains(names, found.leads_to)) {
             names.push_back(found.leads_to);
         }
     };

@@ -13,7 +13,7 @@ constexpr std::chrono::seconds firewall_timeout{2};
 
 // The listing with the elements of the sets, unless it takes too long.
 std::string with_elements(const std::string& terse) {
-    if (terse.find('@') == std::string::npos) {
+    if (!terse.contains('@')) {
         return terse;
     }
     const auto full =

@@ -18,7 +18,7 @@ namespace diskhb::daemon {
 namespace {
 
 bool is_one_of(const std::string& word, std::initializer_list<const char*> wanted) {
-    return std::ranges::count(wanted, word) != 0;
+    return std::ranges::contains(wanted, word);
 }
 
 std::vector<std::string> elements_of(const std::string& set) {
@@ -46,7 +46,7 @@ packet_field field_named(const std::string& word) {
         {link_type, {"pkttype", "--pkt-type"}},
         {state, {"state", "status", "--state", "--ctstate"}}};
     const auto found = std::ranges::find_if(
-        names, [&](const auto& each) { return std::ranges::count(each.second, word) != 0; });
+        names, [&](const auto& each) { return std::ranges::contains(each.second, word); });
     return found == names.end() ? unknown : found->first;
 }
 

@@ -212,7 +212,7 @@ std::string wrong_source(const peer_network& ordinary, const std::vector<net::ip
                          const std::set<std::string>& translated) {
     const auto remote = net::to_string(ordinary.remote);
     for (const auto& target : translated) {
-        if (std::ranges::count(carried, address_in(target).value_or(net::ip_address())) == 0) {
+        if (!std::ranges::contains(carried, address_in(target).value_or(net::ip_address()))) {
             return fmt::format(
                 "source NAT gives connections to {0} the source address {1}, which the ring does "
                 "not "
@@ -220,7 +220,7 @@ std::string wrong_source(const peer_network& ordinary, const std::vector<net::ip
                 remote, target);
         }
     }
-    return std::ranges::count(carried, ordinary.local) != 0
+    return std::ranges::contains(carried, ordinary.local)
                ? ""
                : fmt::format(
                      "connections to {0} get the source address {1}, which the ring does not "

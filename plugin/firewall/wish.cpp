@@ -35,7 +35,7 @@ std::vector<kernel_step> steps_between(const kernel_wish& present, const kernel_
     auto steps = steps_for_all(kernel_step::verb::add, wanted);
     auto removals = steps_for_all(kernel_step::verb::remove, present);
     std::erase_if(removals, [&](const kernel_step& each) {
-        return std::ranges::count(steps, each.object, &kernel_step::object) != 0;
+        return std::ranges::contains(steps, each.object, &kernel_step::object);
     });
     std::ranges::reverse(removals);
     for (const kernel_step& each : removals) {

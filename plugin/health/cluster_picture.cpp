@@ -84,9 +84,9 @@ corosync::link_report without_closed_links(corosync::link_report links,
             std::ranges::find(links.others, path.node, &corosync::node_links::node_id);
         for (unsigned link = 0; node != links.others.end() && link < node->links.size(); ++link) {
             const bool is_closed =
-                std::ranges::count(status.rings, link, &control::ring_status::link) != 0
+                std::ranges::contains(status.rings, link, &control::ring_status::link)
                     ? path.ring_stands_back
-                    : std::ranges::count(path.avoided_links, link) != 0;
+                    : std::ranges::contains(path.avoided_links, link);
             node->links[link].connected = node->links[link].connected && !is_closed;
         }
     }
@@ -387,7 +387,7 @@ std::string ring_need(const cluster_picture& picture, bool must_know_all) {
 
 bool does_ring_work(const cluster_picture& picture, unsigned link) {
     const auto has_lost = [&](const auto& each) {
-        return std::ranges::count(each.second.lost_links, link, &control::lost_link::link) != 0;
+        return std::ranges::contains(each.second.lost_links, link, &control::lost_link::link);
     };
     return std::ranges::none_of(picture.notes, has_lost) &&
            std::ranges::all_of(picture.views, [&](const auto& each) {

@@ -51,7 +51,7 @@ void fault_list::add(std::uint32_t node, const drill::view& seen) {
         judge(no_network, other.on_network);
         if (has_ring) {
             judge(no_link, other.on_ring);
-            judge(unheard, std::ranges::count(seen.heard, other.node_id) != 0);
+            judge(unheard, std::ranges::contains(seen.heard, other.node_id));
         }
     }
 }
@@ -64,7 +64,7 @@ bool fault_list::has(fault_kind kind, std::uint32_t node, std::uint32_t other) c
 std::vector<fault> fault_list::select(std::initializer_list<fault_kind> kinds) const {
     std::vector<fault> found;
     std::ranges::copy_if(faults_, std::back_inserter(found), [&](const fault& each) {
-        return std::ranges::count(kinds, each.kind) != 0;
+        return std::ranges::contains(kinds, each.kind);
     });
     return found;
 }

@@ -16,7 +16,7 @@ node_set nodes_in(toml::node_view<const toml::node> list) {
 
 path_list ring_layout::volumes() const {
     path_list all{volume};
-    all.insert(all.end(), received.begin(), received.end());
+    all.append_range(received);
     all.insert(all.end(), copy_target.empty() ? 0 : 1, copy_target);
     return all;
 }

@@ -81,10 +81,10 @@ struct gap {
 struct gap_list {
     std::vector<gap> all;
 
-    bool has(gap_kind kind) const { return std::ranges::count(all, kind, &gap::kind) != 0; }
+    bool has(gap_kind kind) const { return std::ranges::contains(all, kind, &gap::kind); }
     std::vector<unsigned> links(gap_kind kind) const;
     bool lacks(const std::string& unit) const {
-        return std::ranges::count(all, unit, &gap::unit) != 0;
+        return std::ranges::contains(all, unit, &gap::unit);
     }
 };
 

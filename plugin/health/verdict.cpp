@@ -25,7 +25,7 @@ control::node_path_status path_to(const health::cluster_picture& picture, const 
 }
 
 bool is_listed(const std::vector<std::uint32_t>& nodes, const peer_view& peer) {
-    return std::ranges::count(nodes, peer.node_id) != 0;
+    return std::ranges::contains(nodes, peer.node_id);
 }
 
 bool is_heard(const health::cluster_picture& picture, const peer_view& peer) {

@@ -134,7 +134,7 @@ std::vector<const episode*> next_to_drop(episode_run sorted) {
     if (const auto storm = longest(runs_of(sorted, storm_gap_ms, 0)); storm.size() > storm_share) {
         const auto* const needless = least_needed(storm);
         dropped = *std::ranges::find_if(
-            outages, [&](episode_run outage) { return std::ranges::count(outage, needless) != 0; });
+            outages, [&](episode_run outage) { return std::ranges::contains(outage, needless); });
     }
     return {dropped.begin(), dropped.end()};
 }
@@ -188,7 +188,7 @@ std::vector<episode> episodes_in(const record_span& span, const std::vector<epis
     while (!span.age_ms && ended.size() > outage_share) {
         std::erase(ended, least_needed(ended));
     }
-    chosen.insert(chosen.end(), ended.begin(), ended.end());
+    chosen.append_range(ended);
     chosen = by_begin(std::move(chosen));
     std::vector<episode> found;
     std::for_each(chosen.rbegin(), chosen.rend(), [&](auto* each) { found.push_back(*each); });
@@ -219,7 +219,7 @@ void episode_book::restore(kept_record saved, std::int64_t now_ms) {
 void episode_book::take(const std::vector<episode>& told, std::int64_t now_ms) {
     for (auto& kept : record_.episodes) {
         if (kept.episode.is_in_force() &&
-            std::ranges::find(told, kept.episode.id, &episode::id) == told.end()) {
+            !std::ranges::contains(told, kept.episode.id, &episode::id)) {
             end_unseen(kept, record_.seen_ms, now_ms);
             mark(change::episodes);
         }
@@ -332,7 +332,7 @@ void episode_book::make_room() {
             ids.push_back(each->id);
         }
         std::erase_if(record_.episodes, [&](const kept_episode& kept) {
-            return std::ranges::count(ids, kept.episode.id) != 0;
+            return std::ranges::contains(ids, kept.episode.id);
         });
     }
 }

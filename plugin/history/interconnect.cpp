@@ -188,10 +188,10 @@ void interconnect::look_at_ways(steady_time now) {
     std::vector<std::uint32_t> on_ring;
     for (const auto& node : state_.others) {
         const auto concerns = [&](const std::vector<std::uint32_t>& ids) {
-            return std::find(ids.begin(), ids.end(), node.node_id) != ids.end();
+            return std::ranges::contains(ids, node.node_id);
         };
-        const bool is_down = memory_.count(node.node_id) != 0 &&
-                             memory_[node.node_id].network == reported_state::down;
+        const bool is_down =
+            memory_.contains(node.node_id) && memory_[node.node_id].network == reported_state::down;
         if (is_down && node.on_ring && (concerns(network_lost) || concerns(ring_back))) {
             on_ring.push_back(node.node_id);
         }

@@ -136,7 +136,7 @@ class sightings {
 
     void complain(std::uint32_t node_id, const std::string& text) {
         const auto line = watch::name_of_node(node_id, names_) + ": " + text;
-        if (std::ranges::count(problems_, line) == 0) {
+        if (!std::ranges::contains(problems_, line)) {
             problems_.push_back(line);
         }
     }
@@ -493,7 +493,7 @@ bool is_between_nodes(kind what) {
     using enum control::episode_kind;
     constexpr std::array kinds = {network_split, network_faulty, links_down,      on_ring,
                                   duplicates,    peers_on_ring,  ring_stands_back};
-    return std::ranges::count(kinds, what) != 0;
+    return std::ranges::contains(kinds, what);
 }
 
 bool has(const node_list& nodes, std::uint32_t node_id) {

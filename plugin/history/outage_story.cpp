@@ -40,7 +40,7 @@ const fact* outlasted_links(const outage& told) {
 }
 
 void add_once(std::vector<std::string>& texts, const std::string& text) {
-    if (!text.empty() && std::ranges::count(texts, text) == 0) {
+    if (!text.empty() && !std::ranges::contains(texts, text)) {
         texts.push_back(text);
     }
 }
@@ -80,7 +80,7 @@ class story_writer {
   private:
     std::string name(std::uint32_t node_id) const { return watch::name_of_node(node_id, names_); }
     std::string who(const topic& what) const { return who_text(what.nodes, names_); }
-    bool has_any(kind what) const { return std::ranges::count(topics_, what, &topic::kind) != 0; }
+    bool has_any(kind what) const { return std::ranges::contains(topics_, what, &topic::kind); }
     bool has_any(role what) const {
         return std::ranges::any_of(topics_,
                                    [&](const topic& each) { return role_of(each.kind) == what; });

@@ -17,7 +17,7 @@ control::history_output history_of(const std::vector<control::node_record>& reco
     }
     std::ranges::reverse(output.outages);
     for (const auto& [node_id, name] : names) {
-        if (std::ranges::count(records, node_id, &control::node_record::node) == 0) {
+        if (!std::ranges::contains(records, node_id, &control::node_record::node)) {
             output.silent.push_back(watch::name_of_node(node_id, names));
         }
     }

@@ -124,7 +124,7 @@ class present_writer {
                now_ms_ <= fencing.until_ms + unmissed_ms;
     }
 
-    bool has_any(kind what) const { return std::ranges::count(topics_, what, &topic::kind) != 0; }
+    bool has_any(kind what) const { return std::ranges::contains(topics_, what, &topic::kind); }
     bool has_action() const {
         return std::ranges::any_of(
             topics_, [](const topic& each) { return role_of(each.kind) == role::action; });

@@ -23,7 +23,7 @@ inline proven_loss loss_of(const control::node_path_status& path,
     }
     const auto& lost = path.lost->rings;
     return {path.lost->network, std::ranges::all_of(rings, [&](unsigned link) {
-                return std::ranges::count(lost, link) != 0;
+                return std::ranges::contains(lost, link);
             })};
 }
 

@@ -147,7 +147,7 @@ bool goes_with(const topic& known, const topic& next) {
                                    node_lost,  quorum_lost, ring_closed};
     // The two halves of a split are not lost together.
     const bool is_other_half = next.kind == node_lost && has(known.tellers, next.node);
-    return known.kind == next.kind && std::ranges::count(shared, next.kind) != 0 &&
+    return known.kind == next.kind && std::ranges::contains(shared, next.kind) &&
            known.reason == next.reason && known.network == next.network && !is_other_half &&
            next.began_ms <= known.began_ms + together_ms && known.times == next.times &&
            std::max(known.last_began_ms, next.last_began_ms) <=

@@ -152,7 +152,7 @@ std::string refusal_of_corosync(const std::string& conf_text) {
     if (done.exit_code.value_or(not_run) >= not_run) {
         throw setup_error(exit_failed, "corosync -t: " + done.problem);
     }
-    if (geteuid() != 0 && done.errors.find("Permission denied") != std::string::npos) {
+    if (geteuid() != 0 && done.errors.contains("Permission denied")) {
         throw setup_error(exit_permission, "only root can have Corosync test its configuration");
     }
     // The reason is in a line such as "parse error in config: ..." or "parser error: FILE:28: ...".

@@ -34,7 +34,7 @@ running_program::running_program(boost::asio::io_context& loop, const program_ca
     if (!call.writes_volumes) {
         words.insert(words.begin(), {"prlimit", "--fsize=67108864"});
     }
-    words.insert(words.end(), call.words.begin(), call.words.end());
+    words.append_range(call.words);
     const auto take = [this, on_end = std::move(on_end)](const child_process::outcome& how) {
         result_.exit_code = how.signal == 0 ? std::optional(how.exit_code) : std::nullopt;
         result_.problem = how.signal != 0

@@ -12,8 +12,8 @@ bool has_stand_in(const attached_network& network, const std::vector<attached_ne
         return other.link.index != network.link.index &&
                std::ranges::any_of(other.routes, [&](const prefix_route& route) {
                    return !route.destination.address.is_link_local() &&
-                          std::ranges::count(network.routes, route.destination,
-                                             &prefix_route::destination) != 0;
+                          std::ranges::contains(network.routes, route.destination,
+                                                &prefix_route::destination);
                });
     });
 }

@@ -73,7 +73,7 @@ std::vector<std::byte> discovery_frame(const neighbour_message& message, const m
     put_word(body, 2, transport_checksum(std::span(frame).last(32), IPPROTO_ICMPV6, body));
     const auto header = ethernet_header(to.mac, port, ip_family::v6);
     frame.insert(frame.begin(), header.begin(), header.end());
-    frame.insert(frame.end(), body.begin(), body.end());
+    frame.append_range(body);
     return frame;
 }
 

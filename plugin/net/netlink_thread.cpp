@@ -66,7 +66,7 @@ void netlink_thread::serve(const std::shared_ptr<mailbox>& box, const exchange_f
 
 netlink_thread::reply netlink_thread::ask(const message& request) {
     if (stalled_since_) {
-        if (is_removal(request) && std::ranges::count(removals_, request) == 0) {
+        if (is_removal(request) && !std::ranges::contains(removals_, request)) {
             removals_.push_back(request);
         }
         return {ETIMEDOUT};

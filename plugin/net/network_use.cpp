@@ -118,7 +118,7 @@ class network_finder {
         }
         const prefix_route subnet{
             network_of(one.address, one.prefix_bits), {}, one.interface_index, {}};
-        const bool is_second = std::ranges::count(network.routes, subnet) != 0;
+        const bool is_second = std::ranges::contains(network.routes, subnet);
         if (!is_second) {
             network.routes.push_back(subnet);
         }
@@ -164,7 +164,7 @@ class network_finder {
         std::vector<neighbour_entry> seen;
         std::ranges::copy_if(host_.neighbours, std::back_inserter(seen), [&](const auto& each) {
             return each.interface_index == network.link.index &&
-                   std::ranges::count(network.gateways, each.address) == 0;
+                   !std::ranges::contains(network.gateways, each.address);
         });
         std::ranges::stable_sort(seen, {}, &neighbour_entry::age);
         for (const neighbour_entry& each : seen) {
@@ -175,8 +175,8 @@ class network_finder {
     void add_witness(const attached_network& network, const ip_address& address,
                      std::vector<ip_address>& all) const {
         if (all.size() == witnesses_most || !network.link.mac || of_nodes_.contains(address) ||
-            std::ranges::count(network.addresses, address.family, &ip_address::family) == 0 ||
-            std::ranges::count(all, address) != 0) {
+            !std::ranges::contains(network.addresses, address.family, &ip_address::family) ||
+            std::ranges::contains(all, address)) {
             return;
         }
         const auto known = std::ranges::find(host_.neighbours, address, &neighbour_entry::address);
@@ -195,7 +195,7 @@ class network_finder {
         // That is all that shows of a macvlan in another namespace.
         const auto is_further_mac = [&](const neighbour_entry& each) {
             return each.interface_index == link.index && each.is_self &&
-                   std::ranges::count(host_.links, std::optional(each.mac), &link_info::mac) == 0;
+                   !std::ranges::contains(host_.links, std::optional(each.mac), &link_info::mac);
         };
         return std::ranges::any_of(host_.links, is_port_of_guest) ||
                std::ranges::any_of(host_.forwarding, is_further_mac);
@@ -254,7 +254,7 @@ bool host_network::is_local(int index, const mac_address& mac) const {
         }
         return outward.contains(link(each.interface_index).master);
     };
-    return std::ranges::count(links, std::optional(mac), &link_info::mac) != 0 ||
+    return std::ranges::contains(links, std::optional(mac), &link_info::mac) ||
            std::ranges::any_of(forwarding, is_guest);
 }
 

@@ -13,7 +13,7 @@ void probe_senders::take(const std::vector<interface_address>& present,
     fixed_ = fixed;
     for (const interface_address& each : std::exchange(addresses_, present)) {
         if (fixed.contains(each.address) &&
-            std::ranges::count(present, each.address, &interface_address::address) == 0) {
+            !std::ranges::contains(present, each.address, &interface_address::address)) {
             addresses_.push_back(each);
         }
     }

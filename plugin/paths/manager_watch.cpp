@@ -33,7 +33,7 @@ std::optional<config::proxmox_state> state_of_proxmox() {
 bool is_pacemaker_listening() {
     std::error_code error;
     return std::filesystem::exists("/run/crm", error) &&
-           content_of("/proc/self/net/unix").find("pacemakerd") != std::string::npos;
+           content_of("/proc/self/net/unix").contains("pacemakerd");
 }
 
 }  // namespace

@@ -28,7 +28,7 @@ inline unsigned nodes_on_ring(const path_input& input, const path_decision& deci
                                 peer.unanswered_for < rules.token;
         // Before the partitions have merged, a cleanup would start what the other one runs.
         const bool is_parted =
-            entry->ring == notes::ring_offer::no && std::ranges::count(members, peer.node_id) == 0;
+            entry->ring == notes::ring_offer::no && !std::ranges::contains(members, peer.node_id);
         return is_failing || !entry->is_reached || is_parted;
     };
     return static_cast<unsigned>(std::ranges::count_if(input.peers, is_on_ring));

@@ -104,7 +104,7 @@ void add_probes(const sensor::network_findings& findings,
         for (const auto& [address, found] : findings) {
             const sensor::network_verdict& verdict = found.verdict;
             if (!verdict.is_proven ||
-                std::ranges::count(network.addresses, found.path.source) == 0) {
+                !std::ranges::contains(network.addresses, found.path.source)) {
                 continue;
             }
             // Frames prove nothing on a network that answers again.
@@ -311,8 +311,8 @@ sensor::peer_states path_core::decide(path_reading reading, const stepper& step)
         steps_++ % (corosync_.is_refused ? steps_per_refused_query : period) == 0;
     outcome_.is_blind = blind_for_ == steps_until_blind && decision.needs_evidence;
     outcome_.lacks_subnet = uncarried_for_ == steps_until_uncarried;
-    has_services_ = std::ranges::count(reading.own.networks, net::client_sign::certain,
-                                       &sensor::network_facts::clients) != 0;
+    has_services_ = std::ranges::contains(reading.own.networks, net::client_sign::certain,
+                                          &sensor::network_facts::clients);
     write_record(reading.own);
     name_partners();
 
@@ -389,7 +389,7 @@ void path_core::name_partners() {
                              !outcome_.decision.closes_ring_to(node_id);
         // A database that the relay keeps in service without its replication loses rows.
         if (is_open && uncarried_for_ < steps_until_uncarried &&
-            std::ranges::count(corosync_.members, node_id) != 0) {
+            std::ranges::contains(corosync_.members, node_id)) {
             outcome_.partners.insert(node_id);
         }
         if (choice.is_shut && choice.gate != notes::ring_gate::suspended) {

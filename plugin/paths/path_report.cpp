@@ -103,7 +103,7 @@ void explain_avoidance(const sensor::network_finding* worst, const peer_choice& 
 }
 
 std::vector<unsigned> without(std::vector<unsigned> links, const std::vector<unsigned>& others) {
-    std::erase_if(links, [&](unsigned link) { return std::ranges::count(others, link) != 0; });
+    std::erase_if(links, [&](unsigned link) { return std::ranges::contains(others, link); });
     return links;
 }
 

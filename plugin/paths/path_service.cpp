@@ -239,7 +239,7 @@ loss_sight path_service::loss_sight_of(std::uint32_t node_id,
                                        const ringd::link_monitor::answer& answer) const {
     const peer_choice& choice = decision_.peers.at(node_id);
     loss_sight sight{
-        .is_member = std::ranges::count(members_, node_id) != 0,
+        .is_member = std::ranges::contains(members_, node_id),
         .rings_up = static_cast<notes::link_set>(links_up(answer, node_id) & core_.ring_links()),
         .avoided = choice.avoided,
         .is_kept_out = choice.is_in_effect};
@@ -262,7 +262,7 @@ std::vector<control::node_path_status> path_service::with_losses(
     }
     const auto is_read = [](const ring_reading& each) {
         return each.engine.state == ring_state::running &&
-               std::ranges::count(each.engine.peers, peer_state::unseen, &peer_status::state) == 0;
+               !std::ranges::contains(each.engine.peers, peer_state::unseen, &peer_status::state);
     };
     const auto has_no_error = [](const ring_reading& each) {
         return each.engine.ring_error.empty();
@@ -323,7 +323,7 @@ void path_service::tell(const path_input& input, const sensor::peer_states& peer
     }
     // Only this thread changes status_.
     for (const std::string& problem : status.problems) {
-        if (std::ranges::count(status_.problems, problem) == 0) {
+        if (!std::ranges::contains(status_.problems, problem)) {
             log_.warn("paths: {}", problem);
         }
     }
@@ -382,7 +382,7 @@ std::vector<std::string> path_service::problems(const path_input& input,
                                                 const sensor::network_findings& findings) const {
     auto all = config_.problems;
     const auto add = [&all](const std::string& text) {
-        if (!text.empty() && std::ranges::count(all, text) == 0) {
+        if (!text.empty() && !std::ranges::contains(all, text)) {
             all.push_back(text);
         }
     };

@@ -194,7 +194,7 @@ void add_network_timers(line_editor& file, const corosync::corosync_conf& conf,
     const auto& timers = change.timers;
     const bool has_sections = file.has_any("totem.interface.");
     for (unsigned link = 0; link < conf.links.size(); ++link) {
-        if (conf.links[link].configured && std::ranges::count(change.other_rings, link) == 0) {
+        if (conf.links[link].configured && !std::ranges::contains(change.other_rings, link)) {
             add_interface(
                 file, place_in_totem(file), link, has_sections ? conf.links[link].priority : 10,
                 timers.network_ping_interval_ms,

@@ -19,9 +19,7 @@ std::string with_lines(const std::string& text, Edit edit) {
     std::istringstream lines(text);
     for (std::string line; std::getline(lines, line);) {
         std::string bare(without_byte_order_mark(line.substr(0, line.find('#'))));
-        std::erase_if(bare, [](char each) {
-            return std::string_view(" \t\r\"'").find(each) != std::string_view::npos;
-        });
+        std::erase_if(bare, [](char each) { return std::string_view(" \t\r\"'").contains(each); });
         table = bare.starts_with('[') ? bare : table;
         result += edit(line + "\n", table, bare);
     }
@@ -149,7 +147,7 @@ std::string without_ring(const std::string& text, const std::string& path, std::
     std::ptrdiff_t at = -1;
     const auto edit = [&](const std::string& line, const auto& table, const auto& bare) {
         at += bare == "[[ring]]" ? 1 : 0;
-        if (at == index && !bare.empty() && table.find("[ring") != std::string::npos) {
+        if (at == index && !bare.empty() && table.contains("[ring")) {
             return "# " + line;
         }
         return bare == "[[ring]]" && at == (index == 0 ? 1 : 0) ? line + moved.str() : line;
@@ -158,7 +156,7 @@ std::string without_ring(const std::string& text, const std::string& path, std::
 }
 
 bool has_former_ring(const std::string& text, const std::string& volume) {
-    return text.find("# volume = " + cli::toml_string(volume)) != std::string::npos;
+    return text.contains("# volume = " + cli::toml_string(volume));
 }
 
 }  // namespace diskhb::plan

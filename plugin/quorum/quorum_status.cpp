@@ -65,8 +65,7 @@ control::quorum_volume_set volume_set_of(const lease& state, const quorum_snapsh
     }
     status.change_waits_for = nodes_of(state.change_waits_for(), state.slots());
     status.warnings = agreement_warnings(state);
-    status.warnings.insert(status.warnings.end(), snapshot.slot_warnings.begin(),
-                           snapshot.slot_warnings.end());
+    status.warnings.append_range(snapshot.slot_warnings);
     return status;
 }
 
@@ -237,7 +236,7 @@ quorum_request parse_change_request(const json& object) {
     const auto volumes = object.value("new_volumes", json::array());
     const auto is_path = [](const json& each) {
         const auto path = each.is_string() ? each.get<std::string>() : "";
-        return path.starts_with('/') && path.find('\0') == std::string::npos;
+        return path.starts_with('/') && !path.contains('\0');
     };
     if (!volumes.is_array() || !std::all_of(volumes.begin(), volumes.end(), is_path)) {
         return {quorum_verb::invalid, "\"new_volumes\" must be a list of absolute paths"};

@@ -15,7 +15,7 @@ namespace diskhb::quorumd {
 std::vector<std::string> volume_paths(const quorum_config& config) {
     auto paths = config.volumes;
     for (const auto& path : config.new_volumes) {
-        if (std::find(paths.begin(), paths.end(), path) == paths.end()) {
+        if (!std::ranges::contains(paths, path)) {
             paths.push_back(path);
         }
     }
@@ -25,7 +25,7 @@ std::vector<std::string> volume_paths(const quorum_config& config) {
 volume_mask mask_of(const std::vector<std::string>& paths, const std::vector<std::string>& all) {
     volume_mask mask = 0;
     for (std::size_t index = 0; index < all.size(); ++index) {
-        if (std::find(paths.begin(), paths.end(), all[index]) != paths.end()) {
+        if (std::ranges::contains(paths, all[index])) {
             mask |= volume_mask{1} << index;
         }
     }

@@ -251,8 +251,7 @@ void remove_stale_routes(const daemon_config& config, net::netlink& kernel) {
     const auto addresses = kernel.addresses();
     for (const auto& route : kernel.own_routes()) {
         const auto is_peer_of = [&](const ring_config& ring) {
-            return std::ranges::find(ring.peers, route.destination, &ring_peer::address) !=
-                   ring.peers.end();
+            return std::ranges::contains(ring.peers, route.destination, &ring_peer::address);
         };
         const auto ring = ring_of.find(route.interface_index);
         const bool is_wanted = route.guard ? std::ranges::any_of(config.rings, is_peer_of)

@@ -206,7 +206,7 @@ void running_ring::follow_interface() {
     }
     std::set<std::string> errors;
     for (const auto& error : report_.errors) {
-        if (known_errors_.find(error) == known_errors_.end()) {
+        if (!known_errors_.contains(error)) {
             log_.error("{}", error);
         }
         errors.insert(error);

@@ -79,7 +79,7 @@ void host_sensor::take(std::shared_ptr<const net::host_network> host,
 // A wrong name must not make clients unseen, so it voids the whole key.
 void host_sensor::name_clients(const std::vector<std::string>& interfaces) {
     const auto is_named = [&](const auto& each) {
-        return std::ranges::count(interfaces, each.second.facts().link.name) != 0;
+        return std::ranges::contains(interfaces, each.second.facts().link.name);
     };
     const auto wrong = std::ranges::find_if(interfaces, [&](const std::string& name) {
         return std::ranges::none_of(

@@ -68,7 +68,7 @@ void inquiry::drop(const net::ip_address& address) {
 }
 
 bool inquiry::has(const net::ip_address& address) const {
-    return std::ranges::count(witnesses_, address, &witness::address) != 0;
+    return std::ranges::contains(witnesses_, address, &witness::address);
 }
 
 void inquiry::rest() {
@@ -293,7 +293,7 @@ std::vector<net::ip_address> inquiry::addresses() const {
 }
 
 bool inquiry::answers_pings_elsewhere() const {
-    return std::ranges::count(witnesses_, witness_proof::ping, &witness::told) != 0;
+    return std::ranges::contains(witnesses_, witness_proof::ping, &witness::told);
 }
 
 std::optional<notes::told_witness> inquiry::to_tell() const {

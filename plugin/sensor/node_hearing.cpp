@@ -51,7 +51,7 @@ std::set<std::uint32_t> node_hearing::step(const moment& now, std::span<const mi
                                            std::span<const answer> answers,
                                            question_list& questions) {
     std::erase_if(nodes_, [&](const auto& each) {
-        return std::ranges::count(missed, each.first, &missed_node::node_id) == 0;
+        return !std::ranges::contains(missed, each.first, &missed_node::node_id);
     });
     std::set<std::uint32_t> heard;
     std::size_t pinged = 0;

@@ -27,7 +27,7 @@ relay_state relay_proof::step(const moment& now, std::span<const answer> answers
         return lost_.count() > samples_lost_most ? relay_state::overloaded : relay_state::complete;
     }
     const bool lacks_witness = std::ranges::any_of(now.addresses, [&](const auto& each) {
-        return std::ranges::count(now.witnesses, each.family, &net::ip_address::family) == 0;
+        return !std::ranges::contains(now.witnesses, each.family, &net::ip_address::family);
     });
     return lacks_witness ? relay_state::no_witness : relay_state::unanswered;
 }
@@ -35,7 +35,7 @@ relay_state relay_proof::step(const moment& now, std::span<const answer> answers
 // A service that starts here must not end the proof before its address was asked.
 void relay_proof::follow_addresses(const std::vector<net::ip_address>& present) {
     std::erase_if(addresses_,
-                  [&](const auto& each) { return std::ranges::count(present, each.first) == 0; });
+                  [&](const auto& each) { return !std::ranges::contains(present, each.first); });
     for (const net::ip_address& each : present) {
         addresses_.try_emplace(each,
                                own_address{is_answered_ ? std::optional(steps_) : std::nullopt});
@@ -93,7 +93,7 @@ std::optional<net::ip_address> relay_proof::witness_for(const net::ip_address& s
     if (++state.turn % proofs_per_witness == 0) {
         return fitting[state.turn / proofs_per_witness % fitting.size()];
     }
-    const bool is_known = state.witness && std::ranges::count(fitting, *state.witness) != 0;
+    const bool is_known = state.witness && std::ranges::contains(fitting, *state.witness);
     return is_known ? *state.witness : fitting.front();
 }
 

@@ -19,7 +19,7 @@ constexpr unsigned steps_per_watchful_question = 10;
 template <class Element>
 void add_missing(std::vector<Element>& to, const std::vector<Element>& more) {
     for (const Element& each : more) {
-        if (std::ranges::count(to, each) == 0) {
+        if (!std::ranges::contains(to, each)) {
             to.push_back(each);
         }
     }
@@ -110,7 +110,7 @@ void sensed_network::keep_settings(net::attached_network& fresh) const {
     // An address that is still there, but no longer fixed, has gone into a mesh.
     std::ranges::copy_if(
         facts_.fixed, std::inserter(fresh.fixed, fresh.fixed.end()),
-        [&](const auto& each) { return std::ranges::count(fresh.addresses, each) == 0; });
+        [&](const auto& each) { return !std::ranges::contains(fresh.addresses, each); });
     add_missing(fresh.routes, facts_.routes);
     add_missing(fresh.gateways, facts_.gateways);
 }
@@ -273,7 +273,7 @@ bool sensed_network::has_policy_routing() const {
 // not count, since Pacemaker stops them for a planned move.
 bool sensed_network::has_lost_settings() const {
     const auto lacks = [](const auto& present) {
-        return [&present](const auto& each) { return std::ranges::count(present, each) == 0; };
+        return [&present](const auto& each) { return !std::ranges::contains(present, each); };
     };
     const auto is_lost_route = [&](const net::prefix_route& each) {
         const net::ip_prefix& to = each.destination;
@@ -294,7 +294,7 @@ std::vector<net::ip_address> sensed_network::witnesses_of_relay() const {
     const auto gateways = all;
     std::ranges::copy_if(hosts_.addresses(), std::back_inserter(all), [&](const auto& each) {
         return !gateways_.answers_pings_elsewhere() ||
-               std::ranges::count(gateways, each.family, &net::ip_address::family) == 0;
+               !std::ranges::contains(gateways, each.family, &net::ip_address::family);
     });
     return all;
 }

@@ -15,7 +15,7 @@ enum class occasion { never, ring, device, mending };
 occasion occasion_of(const std::string& key, const std::vector<unsigned>& rings) {
     const auto name = key.substr(key.rfind('.') + 1);
     const auto is = [&](std::initializer_list<const char*> names) {
-        return std::ranges::count(names, name) != 0;
+        return std::ranges::contains(names, name);
     };
     const bool is_of_link =
         key.starts_with("totem.interface.") && std::ranges::count(key, '.') == 3;
@@ -35,7 +35,7 @@ occasion occasion_of(const std::string& key, const std::vector<unsigned>& rings)
     }
     const bool is_of_device =
         (key == "quorum.device." + name && is({"model", "votes", "timeout", "sync_timeout"})) ||
-        (key == "quorum." + name && std::ranges::count(cli::keys_without_device, name) != 0);
+        (key == "quorum." + name && std::ranges::contains(cli::keys_without_device, name));
     return is_of_device ? occasion::device : occasion::never;
 }
 

@@ -47,8 +47,8 @@ needed_traffic traffic_of(const plan_round& round, const ringd::daemon_config& p
     }
     traffic.between_nodes = cli::ports_between_nodes(planned, round.input.host.addresses);
     for (const auto& [user, packet, route_interface] : traffic.between_nodes) {
-        if (!route_interface.empty() && std::ranges::count(traffic.of_peers, packet.interface,
-                                                           &daemon::peer_network::interface) == 0) {
+        if (!route_interface.empty() && !std::ranges::contains(traffic.of_peers, packet.interface,
+                                                               &daemon::peer_network::interface)) {
             traffic.of_peers.push_back({packet.interface, packet.local, packet.remote});
         }
     }
@@ -56,7 +56,7 @@ needed_traffic traffic_of(const plan_round& round, const ringd::daemon_config& p
 }
 
 void add_once(plan::word_list& list, const std::string& text) {
-    if (std::ranges::count(list, text) == 0) {
+    if (!std::ranges::contains(list, text)) {
         list.push_back(text);
     }
 }

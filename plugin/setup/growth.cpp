@@ -90,7 +90,7 @@ plan::word_list how_to_add_node(const plan::plan_facts& input) {
         if (!ring::is_used(input.conf, link)) {
             continue;
         }
-        const bool is_ring = std::ranges::count(input.config.links(), link) != 0;
+        const bool is_ring = std::ranges::contains(input.config.links(), link);
         const auto address = is_ring ? free_address(input.conf, link) : "ADDRESS";
         pcs += " addr=" + address;
         pvecm += fmt::format(" --link{} {}", link, address);

@@ -61,7 +61,7 @@ std::vector<plan::setup_action> keep_addresses(const plan::manager_facts& facts)
         auto& text = files.try_emplace(path, facts.of_network_manager).first->second;
         const auto section = status::keeping_section(each.name);
         text += text.empty() ? drop_in_head : "";
-        text += text.find(section) == std::string::npos ? section : "";
+        text += !text.contains(section) ? section : "";
     }
     std::vector<plan::setup_action> actions;
     actions.reserve(files.size() + kinds.size());

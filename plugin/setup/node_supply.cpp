@@ -46,7 +46,7 @@ std::vector<cli::host_config> configs_of_others(const plan::plan_facts& input) {
 const cli::host_config* config_to_borrow(const plan::plan_facts& input) {
     const auto& named = input.wish.volumes;
     const auto is_meant = [&](const cli::host_config& config) {
-        return named.empty() || std::ranges::count(config.shared_volumes(), named.front()) != 0;
+        return named.empty() || std::ranges::contains(config.shared_volumes(), named.front());
     };
     if (const auto* const common = input.common_config()) {
         return is_meant(*common) ? common : nullptr;

@@ -243,7 +243,7 @@ bool is_heard_without_writing(const plan::plan_facts& input) {
         return false;
     }
     return std::ranges::any_of(input.cluster.views, [&](const auto& each) {
-        return std::ranges::count(each.second.heard, own) != 0;
+        return std::ranges::contains(each.second.heard, own);
     });
 }
 

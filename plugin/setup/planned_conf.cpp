@@ -72,7 +72,7 @@ std::string without_surplus(const plan_round& round) {
     const auto& input = round.input;
     const auto& conf = input.conf;
     auto links = round.gaps.links(health::gap_kind::ring_surplus);
-    links.insert(links.end(), round.former_rings.begin(), round.former_rings.end());
+    links.append_range(round.former_rings);
     const bool has_device = round.removes_device();
     if (has_device && conf.find("quorum.expected_votes_tracking").value_or("0") != "0") {
         throw setup_error(

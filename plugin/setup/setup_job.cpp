@@ -245,7 +245,7 @@ class setup_job {
             output_.firewall_command = plan_.firewall_command;
         }
         std::ranges::copy_if(plan_.notes, std::back_inserter(output_.notes), [&](const auto& each) {
-            return std::ranges::count(output_.notes, each) == 0;
+            return !std::ranges::contains(output_.notes, each);
         });
         tell("running");
     }
@@ -262,7 +262,7 @@ class setup_job {
             input_.others.networks.push_back(net::parse_ip_prefix(text).value_or(net::ip_prefix()));
         }
         for (const unsigned link : ring::former_rings_here(input_)) {
-            if (std::ranges::count(message.former_rings, link) == 0) {
+            if (!std::ranges::contains(message.former_rings, link)) {
                 input_.others.kept_links.insert(link);
             }
         }
@@ -416,7 +416,7 @@ class setup_job {
         const auto before = input_.volumes.uuid_of(wish.receive);
         // The other site's array was replaced, and this is still the copy of the former one.
         const bool is_old =
-            !before.empty() && std::ranges::count(views, before, &sites::site_view::send) == 0;
+            !before.empty() && !std::ranges::contains(views, before, &sites::site_view::send);
         cli::wait_while(wish.has_target() ? 0s : state_timeout, false, [&] {
             survey_volumes(input_);
             const auto now = input_.volumes.uuid_of(wish.receive);

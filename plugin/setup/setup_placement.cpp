@@ -25,7 +25,7 @@ void refuse_new_quorum_disk(const std::string& path, const volume::placement& pl
 void rule_out_unsafe(plan::surveyed_volumes& volumes) {
     for (const auto& [path, place] : volumes.placements) {
         const bool is_formatted =
-            volumes.uuids.contains(path) || std::ranges::count(volumes.former, path) != 0;
+            volumes.uuids.contains(path) || std::ranges::contains(volumes.former, path);
         if (const auto obstacle = volume::obstacle_in(place); obstacle && !is_formatted) {
             volumes.problems.try_emplace(path, exit_volume, path + ": " + obstacle->line());
         }
@@ -38,7 +38,7 @@ void describe_placements(plan_round& round) {
     for (const auto& [path, place] : volumes.placements) {
         const bool is_of_quorum = target.quorum && plan::is_among(target.quorum->volumes, path);
         const bool is_of_ring =
-            std::ranges::count(target.rings, path, &health::ring_layout::volume) != 0;
+            std::ranges::contains(target.rings, path, &health::ring_layout::volume);
         if (volumes.problems.contains(path) || (!is_of_quorum && !is_of_ring)) {
             continue;
         }

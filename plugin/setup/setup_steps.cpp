@@ -27,10 +27,6 @@ namespace {
 
 using action_list = std::vector<plan::setup_action>;
 
-void append(action_list& actions, const action_list& more) {
-    actions.insert(actions.end(), more.begin(), more.end());
-}
-
 plan::setup_action write_file(const std::string& path, const std::string& content) {
     return {.command = {}, .file = path, .content = content};
 }
@@ -58,7 +54,7 @@ std::vector<plan::setup_action> clean_node(const plan::plan_facts& input) {
         actions.insert(actions.begin(), plan::setup_action{{hook, "end-attributes"}});
     }
     std::ranges::move(traffic::relay_drop_in_actions(input, false), std::back_inserter(actions));
-    append(actions, remove_drop_ins(input.host.managers));
+    actions.append_range(remove_drop_ins(input.host.managers));
     std::ranges::move(network_cleanup(input, input.host.interfaces), std::back_inserter(actions));
     actions.push_back({{"rm", "-f", daemon::maintenance_path, input.conf.path + plan::with_suffix,
                         input.conf.path + plan::before_suffix}});
@@ -120,9 +116,9 @@ class step_maker {
         if (round_.writes_conf()) {
             actions.push_back(write_file(input_.conf.path, plan_.new_conf));
             plan_.undo.push_back(write_file(input_.conf.path, input_.conf_text));
-            append(plan_.undo, push);
+            plan_.undo.append_range(push);
         }
-        append(actions, push);
+        actions.append_range(push);
         return actions;
     }
 
@@ -255,7 +251,7 @@ class step_maker {
         // A new ring that is unsealed does not inherit the record of a former one.
         const auto present = input_.config.links();
         for (const unsigned link : round_.config.links()) {
-            if (!input_.seal.is_used && std::ranges::count(present, link) == 0 &&
+            if (!input_.seal.is_used && !std::ranges::contains(present, link) &&
                 daemon::has_seal_record(link)) {
                 step.actions.insert(
                     step.actions.begin(),
@@ -274,11 +270,11 @@ class step_maker {
         step.what = !step.actions.empty() ? step.what
                     : keeping.empty()     ? "let the daemons read their files"
                                           : "set where the network manager keeps addresses";
-        append(step.actions, keeping);
+        step.actions.append_range(keeping);
         for (const plan::word_list& command : input_.host.repairs) {
             step.actions.push_back({command});
         }
-        append(step.actions, traffic::relay_drop_in_actions(input_, round_.target.has_relay));
+        step.actions.append_range(traffic::relay_drop_in_actions(input_, round_.target.has_relay));
         if ((pacemaker::changes_service_rule(input_) || round_.has(rule_unloaded) ||
              !pacemaker::idle_keys_in(input_.config).empty()) &&
             input_.host.running_units.contains("diskhbd")) {
@@ -306,7 +302,7 @@ class step_maker {
         }
         const auto run = [&](plan::word_list words) {
             words.insert(words.begin(), {daemon::own_program(), "slot"});
-            words.insert(words.end(), scope.begin(), scope.end());
+            words.append_range(scope);
             step.actions.push_back({words});
         };
         for (const std::uint32_t node_id : input_.volumes.departed) {
@@ -349,7 +345,7 @@ class step_maker {
     action_list write_record() const {
         const auto& path = input_.conf.path;
         auto rings = round_.config.links();
-        rings.insert(rings.end(), round_.former_rings.begin(), round_.former_rings.end());
+        rings.append_range(round_.former_rings);
         const auto before =
             input_.record ? cli::undone(input_.conf_text, input_.conf, rings, true, *input_.record)
                           : input_.conf_text;
@@ -361,8 +357,8 @@ class step_maker {
                 actions.back().command.emplace_back("--attributes-only");
             }
         }
-        append(actions, {write_file(path + plan::before_suffix, before),
-                         write_file(path + plan::with_suffix, plan_.new_conf)});
+        actions.append_range(action_list{write_file(path + plan::before_suffix, before),
+                                         write_file(path + plan::with_suffix, plan_.new_conf)});
         return actions;
     }
 
@@ -401,7 +397,7 @@ class step_maker {
                                      (round_.adds_device() && !input_.wish.is_repair()))) {
             step.actions = write_record();
         }
-        append(step.actions, write_conf());
+        step.actions.append_range(write_conf());
         std::set<std::string> added;
         for (const unsigned link : round_.gaps.links(link_unwritten)) {
             added.insert(round_.target.ring(link)->interface);
@@ -417,10 +413,10 @@ class step_maker {
         }
         if (round_.restarts_rings()) {
             step.actions.push_back(on_unit("restart", "diskhbd"));
-            append(step.actions, delete_interfaces());
+            step.actions.append_range(delete_interfaces());
         }
         if (are_first) {
-            append(plan_.undo, network_cleanup(input_, added));
+            plan_.undo.append_range(network_cleanup(input_, added));
         } else if (round_.restarts_rings()) {
             plan_.undo.push_back(on_unit("restart", "diskhbd"));
             for (const auto& interface : added) {
@@ -499,7 +495,7 @@ std::vector<plan::setup_action> format_actions(const plan::plan_facts& input) {
     }
     // It still refuses a volume to which any host writes.
     for (auto& action : actions) {
-        if (std::ranges::count(input.volumes.former, action.command.at(2)) != 0) {
+        if (std::ranges::contains(input.volumes.former, action.command.at(2))) {
             action.command.emplace_back("--force");
         }
     }

@@ -31,7 +31,7 @@ void rule_out(plan::plan_facts& input, const std::string& volume, const std::str
 bool is_only_read(const plan::plan_facts& input, const std::string& volume) {
     return volume == input.wish.receive ||
            std::ranges::any_of(input.config.rings, [&](const cli::configured_ring& ring) {
-               return std::ranges::count(ring.received, volume) != 0;
+               return std::ranges::contains(ring.received, volume);
            });
 }
 
@@ -46,7 +46,7 @@ void accept_other_name(plan::plan_facts& input, const std::string& volume,
     if (!is_of_former_name(input, volume, found.cluster_name, seal)) {
         throw foreign_error(input, volume, found.cluster_name, source);
     }
-    if (std::ranges::count(input.wish.all_volumes(), volume) == 0) {
+    if (!std::ranges::contains(input.wish.all_volumes(), volume)) {
         throw renamed_error(input, volume, found.cluster_name);
     }
     // A file system may leave a superblock in place, and --force would destroy it.

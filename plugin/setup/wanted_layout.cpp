@@ -58,7 +58,7 @@ health::layout wanted_layout(const plan::plan_facts& input) {
     wanted.agents = wanted_agents(input, wanted.has_device);
     wanted.units = health::units_for(wanted);
     wanted.units.insert("diskhb-watch");
-    if (std::ranges::count(pacemaker::agents_in(input.pacemaker.cib).types, "copy") != 0) {
+    if (std::ranges::contains(pacemaker::agents_in(input.pacemaker.cib).types, "copy")) {
         wanted.units.erase("diskhb-copyd");  // Pacemaker starts it
     }
     return wanted;

@@ -335,7 +335,7 @@ void copy_service::ask_node(const control::control_request& request,
         const auto& ring_config = *ring.access.config;
         const bool reads_copies = std::ranges::any_of(
             ring_config.roles.receive_from,
-            [&](const auto& area) { return std::ranges::count(area.nodes, request.node_id) != 0; });
+            [&](const auto& area) { return std::ranges::contains(area.nodes, request.node_id); });
         if (reads_copies && (request.ring.empty() || request.ring == ring_config.interface)) {
             chosen = chosen == nullptr ? &ring : chosen;
         }

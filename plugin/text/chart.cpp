@@ -107,7 +107,7 @@ std::string curve_path(const chart_curve& curve, const latency_chart& chart,
 std::string html_text(std::string_view text) {
     std::string html;
     for (const char each : printable(text)) {
-        if (std::string_view("&<>\"'").find(each) == std::string_view::npos) {
+        if (!std::string_view("&<>\"'").contains(each)) {
             html += each;
         } else {
             html += fmt::format("&#{};", static_cast<int>(each));

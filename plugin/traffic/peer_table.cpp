@@ -54,7 +54,7 @@ route_fault peer_table::content::check(std::span<const std::byte> bytes,
     if (!header) {
         return route_fault::malformed;
     }
-    if (std::ranges::count(peer_protocols(packet.source.family), header->protocol) == 0) {
+    if (!std::ranges::contains(peer_protocols(packet.source.family), header->protocol)) {
         return route_fault::not_configured;
     }
     const auto& port = header->udp_destination_port;

@@ -97,7 +97,7 @@ route_fault route_table::decide_inbound(std::uint32_t from,
     }
     for (const use& each : uses_) {
         if (each.source == packet->destination && each.prefix.contains(packet->source) &&
-            std::find(each.carriers.begin(), each.carriers.end(), from) != each.carriers.end()) {
+            std::ranges::contains(each.carriers, from)) {
             return route_fault::none;
         }
     }

@@ -148,8 +148,7 @@ bool is_numbered_by_client(const std::string& path) {
     constexpr std::array<std::uint32_t, 9> remote = {
         FUSE_SUPER_MAGIC, NFS_SUPER_MAGIC,  SMB_SUPER_MAGIC, CIFS_SUPER_MAGIC, SMB2_SUPER_MAGIC,
         V9FS_MAGIC,       CEPH_SUPER_MAGIC, AFS_SUPER_MAGIC, CODA_SUPER_MAGIC};
-    return std::find(remote.begin(), remote.end(), static_cast<std::uint32_t>(facts.f_type)) !=
-           remote.end();
+    return std::ranges::contains(remote, static_cast<std::uint32_t>(facts.f_type));
 }
 
 volume::device_report identify_file(const std::string& path, const struct stat& facts,

@@ -21,7 +21,7 @@ struct local_identity : format::device_identity {
     // Whether a block with the identity `theirs` was written to another device.
     bool contradicts(const format::device_identity& theirs) const noexcept {
         const auto differs = [&](const auto& ours) { return theirs.is_other_than(ours); };
-        return std::ranges::find(aliases, theirs) == aliases.end() &&
+        return !std::ranges::contains(aliases, theirs) &&
                (differs(*this) || std::ranges::any_of(aliases, differs));
     }
 };

@@ -62,7 +62,7 @@ nlohmann::json ring_stretch(ring_pair& pair, arrivals& arrived, const round_opti
     }
     std::this_thread::sleep_for(100ms);
     const auto times_ns = arrived.take();
-    all.ring_ns.insert(all.ring_ns.end(), times_ns.begin(), times_ns.end());
+    all.ring_ns.append_range(times_ns);
     auto row = summary(times_ns);
     row["sent"] = sent;
     return row;
@@ -91,7 +91,7 @@ nlohmann::json device_stretch(bare_device& device, const round_options& rounds,
         read_ns.push_back(after_ns - between_ns);
         both_ns.push_back(after_ns - before_ns);
     }
-    all.pair_ns.insert(all.pair_ns.end(), both_ns.begin(), both_ns.end());
+    all.pair_ns.append_range(both_ns);
     auto row = summary(std::move(both_ns));
     row["write"] = summary(std::move(write_ns));
     row["read"] = summary(std::move(read_ns));

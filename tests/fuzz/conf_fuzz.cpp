@@ -23,9 +23,9 @@ auto unless_refused(const Step& step, std::string_view end = "run this again")
         return step();
     } catch (const setup_error& error) {
         const std::string_view text = error.what();
-        require(error.exit_code() == exit_config && text.starts_with("file:") &&
-                    text.find('\n') == std::string_view::npos,
-                "a refusal is one line that names the file");
+        require(
+            error.exit_code() == exit_config && text.starts_with("file:") && !text.contains('\n'),
+            "a refusal is one line that names the file");
         require(text.ends_with(end), error.what());
         return std::nullopt;
     }
@@ -45,7 +45,7 @@ std::vector<buffer> sample_confs() {
     }
     std::vector<buffer> all;
     for (const auto& path : paths) {
-        if (path.extension() == ".conf" && content_of(path).find("totem") != std::string::npos) {
+        if (path.extension() == ".conf" && content_of(path).contains("totem")) {
             all.push_back(copy_of(content_of(path)));
         }
     }

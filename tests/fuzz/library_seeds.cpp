@@ -190,8 +190,8 @@ std::vector<buffer> seeds() {
         header.length_bytes = static_cast<std::uint32_t>(payload.size());
         header.payload_crc = i == 3 ? 0 : channels::crc_of(payload);
         const auto head = channels::encode_header(header);
-        stream.insert(stream.end(), head.begin(), head.end());
-        stream.insert(stream.end(), payload.begin(), payload.end());
+        stream.append_range(head);
+        stream.append_range(payload);
     }
     return {copy_of(channels::encode_hello(said)), stream};
 }

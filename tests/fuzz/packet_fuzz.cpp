@@ -186,7 +186,7 @@ std::vector<buffer> seeds() {
         for (buffer& each : packets) {
             const auto merged = traffic::merged_head(500);
             all.emplace_back(merged.begin(), merged.end());
-            all.back().insert(all.back().end(), each.begin(), each.end());
+            all.back().append_range(each);
             const auto header = net::ethernet_header({}, {}, family);
             each.insert(each.begin(), header.begin(), header.end());
             for (const int type : {0, 1, 5}) {
@@ -338,8 +338,7 @@ constexpr std::uint64_t nonce = 0x1122334455667788;
 
 void test(input bytes) {
     const std::span data(reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
-    const bool has_nonce =
-        text_of(bytes).find(text_of(std::as_bytes(std::span(&nonce, 1)))) != std::string_view::npos;
+    const bool has_nonce = text_of(bytes).contains(text_of(std::as_bytes(std::span(&nonce, 1))));
     const bool is_v4 = net::nonce_of_reply(data, true, false) == nonce;
     const bool is_v6 = net::nonce_of_reply(data, false, false) == nonce;
     const bool is_raw = net::nonce_of_reply(data, true, true) == nonce;

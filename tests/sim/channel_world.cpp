@@ -26,7 +26,7 @@ const char* channel_fault_name(channel_fault which) noexcept {
 }
 
 void channel_outcome::add(const channel_outcome& other) {
-    violations.insert(violations.end(), other.violations.begin(), other.violations.end());
+    violations.append_range(other.violations);
     for (std::size_t i = 0; i < faults.size(); ++i) {
         faults.at(i) += other.faults.at(i);
     }

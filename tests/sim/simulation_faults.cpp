@@ -69,7 +69,7 @@ void simulation::befall(fault which, virtual_node& target) {
     constexpr std::array<fault, 4> of_content = {fault::rollback, fault::old_block,
                                                  fault::volume_formatted, fault::volume_replaced};
     if ((which == fault::standstill && stands_still) ||
-        (foreign_.is_there() && std::ranges::find(of_content, which) != of_content.end())) {
+        (foreign_.is_there() && std::ranges::contains(of_content, which))) {
         return;
     }
     count(which);

@@ -42,7 +42,7 @@ void outcome::note_drawn(const std::vector<fault>& faults_drawn) {
 }
 
 void outcome::add(const outcome& other) {
-    violations.insert(violations.end(), other.violations.begin(), other.violations.end());
+    violations.append_range(other.violations);
     for (std::size_t which = 0; which < fault_count; ++which) {
         faults[which] += other.faults[which];
         drawn[which] += other.drawn[which];

@@ -273,7 +273,7 @@ const char* site_fault_name(site_fault which) noexcept {
 }
 
 void sites_outcome::add(const sites_outcome& other) {
-    violations.insert(violations.end(), other.violations.begin(), other.violations.end());
+    violations.append_range(other.violations);
     for (std::size_t which = 0; which < site_fault_count; ++which) {
         faults[which] += other.faults[which];
     }

@@ -174,7 +174,7 @@ void virtual_node::on_read(const test::finished_read& read) {
 std::size_t virtual_node::area_of(std::uint32_t peer) const {
     const auto& copies = plan_.options.receive_from;
     const auto found = std::ranges::find_if(copies, [&](const receive_volume& each) {
-        return std::ranges::find(each.nodes, peer) != each.nodes.end();
+        return std::ranges::contains(each.nodes, peer);
     });
     return found == copies.end() ? 0 : 1 + static_cast<std::size_t>(found - copies.begin());
 }

@@ -19,7 +19,7 @@ std::string config_error_of(Parse parse, int exit_code = exit_config) {
         parse();
     } catch (const setup_error& error) {
         EXPECT_EQ(error.exit_code(), exit_code);
-        EXPECT_EQ(std::string(error.what()).find('\n'), std::string::npos) << error.what();
+        EXPECT_FALSE(std::string(error.what()).contains('\n')) << error.what();
         return error.what();
     }
     return "no error";

@@ -84,7 +84,7 @@ class text_parser {
         // Corosync ends the line at a zero byte, and then misses the line feed, unless the line is
         // empty.
         line = line.starts_with('\0') ? std::string_view() : line;
-        if (line.find('\0') != std::string_view::npos) {
+        if (line.contains('\0')) {
             fail("Zero byte in the line");
         }
         if (!line.empty() && line.back() == '\r') {
@@ -205,7 +205,7 @@ line_kind kind_of_line(std::string_view line) {
     }
     // The order matters: a brace anywhere in the line makes it a section header, even within a
     // value.
-    const auto has = [&](char mark) { return line.find(mark) != std::string_view::npos; };
+    const auto has = [&](char mark) { return line.contains(mark); };
     return trimmed.front() == '#' ? line_kind::comment
            : has('{')             ? line_kind::opening
            : has(':')             ? line_kind::item

@@ -46,7 +46,7 @@ std::uint32_t number_or(const corosync_conf& conf, std::string_view path, std::u
 std::string word_or(const corosync_conf& conf, std::string_view path, std::string fallback,
                     std::initializer_list<std::string_view> allowed) {
     const auto* item = item_at(conf, path);
-    if (item != nullptr && std::ranges::count(allowed, item->value) == 0) {
+    if (item != nullptr && !std::ranges::contains(allowed, item->value)) {
         throw_conf_error(conf.path, item->line,
                          fmt::format("Value of key \"{}\" is \"{}\", expected one of: {}",
                                      item->path, item->value, fmt::join(allowed, ", ")));
@@ -178,7 +178,7 @@ bool is_encryption_enforced() {
     static const bool is_enforced = [] {
         auto program = content_of("/usr/local/sbin/corosync");
         program = program.empty() ? content_of("/usr/sbin/corosync") : program;
-        return program.find(" enforce_encryption") != std::string::npos;
+        return program.contains(" enforce_encryption");
     }();
     return is_enforced;
 }
@@ -271,7 +271,7 @@ corosync_conf read_corosync_conf(const std::string& path) {
 
 std::string naming_master(std::string message) {
     const std::string master = proxmox_master_path;
-    if (message.find(master) == std::string::npos) {
+    if (!message.contains(master)) {
         boost::replace_all(message, "/etc/corosync/corosync.conf:", master + ":");
         boost::replace_all(message, "in corosync.conf", "in " + master);
     }

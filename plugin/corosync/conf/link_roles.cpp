@@ -7,14 +7,14 @@ namespace diskhb::corosync {
 
 bool is_usual_ring_address(const std::string& address) {
     return address.starts_with(ring_ipv6_stem) ||
-           std::ranges::count(ring_ipv4_stems, address.substr(0, address.rfind('.'))) != 0;
+           std::ranges::contains(ring_ipv4_stems, address.substr(0, address.rfind('.')));
 }
 
 std::vector<unsigned> network_links(const corosync_conf& conf,
                                     const std::vector<unsigned>& ring_links) {
     std::vector<unsigned> links;
     for (unsigned link = 0; link < conf.links.size(); ++link) {
-        if (conf.links[link].configured && std::ranges::count(ring_links, link) == 0) {
+        if (conf.links[link].configured && !std::ranges::contains(ring_links, link)) {
             links.push_back(link);
         }
     }

@@ -65,7 +65,7 @@ const conf_node* find_local_node(const corosync_conf& conf, const host_identity&
     const auto is_ours = [&](const std::string& text) {
         const auto numeric = net::parse_ip_address(text);
         const auto address = numeric ? numeric : net::resolve(text, conf.totem.ip_version);
-        return address && std::ranges::count(host.addresses, *address) != 0;
+        return address && std::ranges::contains(host.addresses, *address);
     };
     const auto* const node = find_if_named(conf, has_host_name);
     return node != nullptr ? node : find_if_named(conf, is_ours);
@@ -76,7 +76,7 @@ std::vector<net::ip_address> addresses_on_network(const corosync_conf& conf,
     std::vector<net::ip_address> addresses;
     const auto* const node = find_local_node(conf, read_host_identity());
     for (unsigned link = 0; node != nullptr && link < node->ring_address.size(); ++link) {
-        const bool is_ring = std::ranges::find(ring_links, link) != ring_links.end();
+        const bool is_ring = std::ranges::contains(ring_links, link);
         if (const auto& text = node->ring_address[link]; !is_ring && !text.empty()) {
             if (const auto address = net::resolve(text, conf.totem.ip_version)) {
                 addresses.push_back(*address);

@@ -95,7 +95,7 @@ class checker {
     std::string key_of(std::size_t link, const char* name) const {
         return fmt::format("link {} {}", link, name);
     }
-    bool is_network(std::size_t link) const { return std::ranges::count(networks_, link) != 0; }
+    bool is_network(std::size_t link) const { return std::ranges::contains(networks_, link); }
     std::size_t node_count() const { return std::max<std::size_t>(2, conf_.nodes.size()); }
 
     void check_choice_of_link() {

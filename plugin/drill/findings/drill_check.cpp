@@ -67,7 +67,7 @@ class drill_checker {
     std::vector<std::string> silent_nodes() const {
         std::vector<std::string> silent;
         for (const auto& node : facts_.conf.nodes) {
-            if (facts_.views.count(node.node_id) == 0) {
+            if (!facts_.views.contains(node.node_id)) {
                 silent.push_back(name(node.node_id));
             }
         }

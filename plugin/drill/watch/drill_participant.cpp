@@ -108,7 +108,7 @@ void drill_participant::begin(const corosync::group_member& from, const drill_be
         }
         return;
     }
-    if (std::ranges::count(message.participants, self) == 0) {
+    if (!std::ranges::contains(message.participants, self)) {
         elsewhere_ = from;
         elsewhere_until_ = now + milliseconds(message.time_limit_ms);
         return;
@@ -216,7 +216,7 @@ void drill_participant::count_latency(const drill_data& data, steady_time now) {
 
 drill_actions drill_participant::on_group(const members& group) {
     const auto is_there = [&](const corosync::group_member& one) {
-        return std::find(group.begin(), group.end(), one) != group.end();
+        return std::ranges::contains(group, one);
     };
     if (elsewhere_ && !is_there(*elsewhere_)) {
         elsewhere_.reset();

@@ -29,7 +29,7 @@ namespace {
 constexpr const char* table = "inet diskhb_drill";
 constexpr unsigned tun_link_type = 65534;  // ARPHRD_NONE in linux/if_arp.h
 
-bool is_ipv6(const std::string& address) { return address.find(':') != std::string::npos; }
+bool is_ipv6(const std::string& address) { return address.contains(':'); }
 
 // Corosync appends the zone to each IPv6 address, as in 2001:db8::1%2. nft knows no zones.
 std::string without_zone(const std::string& address) {
@@ -126,7 +126,7 @@ std::vector<knet_path> network_paths(const corosync::link_report& report,
     for (const auto& node : report.others) {
         for (unsigned link = 0; link < node.links.size(); ++link) {
             const auto& each = node.links[link];
-            if (each.enabled && std::ranges::count(ring_links, link) == 0) {
+            if (each.enabled && !std::ranges::contains(ring_links, link)) {
                 paths.push_back({without_zone(each.local_address), without_zone(each.peer_address),
                                  conf.links[link].port});
             }

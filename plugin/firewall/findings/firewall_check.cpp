@@ -15,7 +15,7 @@ std::string relay_firewall_warning(const control::route_status& route,
         return {};
     }
     const auto interface = ringd::route_interface_of(route.ring);
-    const bool is_ipv6 = route.prefixes.front().find(':') != std::string::npos;
+    const bool is_ipv6 = route.prefixes.front().contains(':');
     const daemon::firewall_packet relayed{daemon::packet_direction::forwarded, interface,
                                           is_ipv6 ? net::ip_family::v6 : net::ip_family::v4};
     std::vector<std::string> chains;

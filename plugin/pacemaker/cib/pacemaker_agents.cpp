@@ -98,7 +98,7 @@ std::set<std::string> values_in_rules(const xml_node& cib, const agent_in_cib& a
         "/cib/configuration//rule/@score-attribute|/cib/configuration//expression/@attribute");
     std::set<std::string> found;
     for (const auto& [name, attribute] : attribute_names(agent.kind, agent.prefix)) {
-        if (std::ranges::count(used, attribute) != 0 || (name == "health" && agent.has_health)) {
+        if (std::ranges::contains(used, attribute) || (name == "health" && agent.has_health)) {
             found.insert(name);
         }
     }

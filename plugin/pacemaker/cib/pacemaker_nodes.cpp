@@ -67,8 +67,8 @@ control::cib_status cib_status_in(const xml_node& cib) {
     for (const auto& node : cib.all("configuration/nodes/node")) {
         auto& state = found.nodes.emplace_back();
         state.name = node["uname"];
-        state.member = std::ranges::count(members, node["id"]) != 0;
-        state.online = std::ranges::count(online, node["id"]) != 0;
+        state.member = std::ranges::contains(members, node["id"]);
+        state.online = std::ranges::contains(online, node["id"]);
         if (!node["id"].empty() && node["id"] == cib["dc-uuid"]) {
             found.dc = state.name;
         }

@@ -59,9 +59,7 @@ net::network_use survey_network_use(const cli::host_config& config,
     return net::use_of(net::networks_of(host, links.local_addresses(rings), {}));
 }
 
-bool is_pacemaker_running() {
-    return content_of("/proc/net/unix").find(" @pacemakerd") != std::string::npos;
-}
+bool is_pacemaker_running() { return content_of("/proc/net/unix").contains(" @pacemakerd"); }
 
 std::string effect_of_deleting_rules(const std::string& cib) {
     const xml_node root(cib);

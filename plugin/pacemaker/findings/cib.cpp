@@ -28,7 +28,7 @@ std::string first_dependant(const xml_node& cib, const std::vector<std::string>&
     for (const auto& top : cib.all("//configuration/*/*")) {
         const auto used = top.values(".//@attribute | .//@score-attribute");
         const auto needed = top.values("@first | @with-rsc | .//resource_ref/@id");
-        if (std::ranges::count(former, top["id"]) == 0 &&
+        if (!std::ranges::contains(former, top["id"]) &&
             (std::ranges::find_first_of(used, prefixes, has_prefix) != used.end() ||
              std::ranges::find_first_of(needed, ids) != needed.end())) {
             return top["id"];

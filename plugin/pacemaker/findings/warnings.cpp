@@ -23,7 +23,7 @@ std::optional<finding> fence_race_warning(const corosync::corosync_conf& conf,
         return std::nullopt;
     }
     const auto agents = fence_agents_in(cib);
-    const auto has = [&](const char* type) { return std::ranges::count(agents, type) != 0; };
+    const auto has = [&](const char* type) { return std::ranges::contains(agents, type); };
     if (has("fence_heuristics_ping")) {
         return std::nullopt;
     }

@@ -136,7 +136,7 @@ void action_episodes::take_results(turn& now, const history& fresh) {
     for (const fencing_event& each : results) {
         memory_.results.push_back(key_of(each));
         const std::uint32_t node_id = victim_of(now.facts, each);
-        if (node_id == 0 || std::ranges::count(known, memory_.results.back()) != 0) {
+        if (node_id == 0 || std::ranges::contains(known, memory_.results.back())) {
             continue;
         }
         if (node_id != now.facts.own_id || !has_succeeded(each) ||
@@ -201,7 +201,7 @@ void action_episodes::learn_own_fencing(turn& now, const fencing_event& result) 
     const std::int64_t at_ms = completed_ms(result);
     const auto id = fmt::format("fencing-heard-{}", at_ms);
     if (at_ms < memory_.since_ms - boot_ms ||
-        std::ranges::count(memory_.episodes, id, &episode::id) != 0) {
+        std::ranges::contains(memory_.episodes, id, &episode::id)) {
         return;
     }
     episode heard{.id = id,
@@ -288,7 +288,7 @@ episode& action_episodes::begin(std::uint32_t node_id, std::int64_t at_ms, episo
         return *continued;
     }
     auto id = fmt::format("fencing-{}-{}", node_id, at_ms);
-    while (std::ranges::count(memory_.episodes, id, &episode::id) != 0) {
+    while (std::ranges::contains(memory_.episodes, id, &episode::id)) {
         id += '+';
     }
     return memory_.episodes.emplace_back(episode{.id = id,

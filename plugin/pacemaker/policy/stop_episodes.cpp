@@ -45,8 +45,7 @@ void stop_episodes::add(std::uint32_t own_id, const std::string& resource, std::
     std::string& names = burst.detail;
     if (names.empty()) {
         names = resource.substr(0, names_bytes_max);
-    } else if (!names.ends_with(more) &&
-               (", " + names + ",").find(", " + resource + ",") == std::string::npos) {
+    } else if (!names.ends_with(more) && !(", " + names + ",").contains(", " + resource + ",")) {
         names +=
             names.size() + resource.size() < names_bytes_max ? ", " + resource : std::string(more);
     }

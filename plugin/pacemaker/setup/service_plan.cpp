@@ -108,7 +108,7 @@ plan::setup_step agent_step(const plan::plan_facts& input, const plan::word_list
         return step;
     }
     for (const auto& type : wanted) {
-        if (std::ranges::count(present.types, type) == 0) {
+        if (!std::ranges::contains(present.types, type)) {
             step.actions.push_back(create_agent(type));
         }
     }

@@ -32,7 +32,7 @@ bool has_manager(const plan::plan_facts& input) {
 }
 
 bool has_declined_agents(const plan::plan_facts& input) {
-    const bool is_noted = input.config.text.value_or("").find(no_agents_line) != std::string::npos;
+    const bool is_noted = input.config.text.value_or("").contains(no_agents_line);
     return (input.wish.without_agents || (is_noted && input.wish.is_repair())) &&
            agents_in(input.pacemaker.cib).types.empty();
 }

@@ -30,7 +30,7 @@ void episode_sender::step(const std::vector<control::episode>& episodes,
         repeat_at_ = this_moment() + repeat_episodes_after;
     }
     std::erase_if(sent_, [&](const control::episode& each) {
-        return (repeats && each.is_in_force()) || std::ranges::count(episodes, each) == 0;
+        return (repeats && each.is_in_force()) || !std::ranges::contains(episodes, each);
     });
     if (sent_.size() == episodes.size()) {
         return;
@@ -39,7 +39,7 @@ void episode_sender::step(const std::vector<control::episode>& episodes,
     control::json request{{"verb", "services"}, {"episodes", control::json::array()}};
     std::string line = control::json_text(request);
     for (auto each = episodes.rbegin(); each != episodes.rend(); ++each) {
-        if (std::ranges::count(sent_, *each) != 0) {
+        if (std::ranges::contains(sent_, *each)) {
             continue;
         }
         request["episodes"].push_back(control::as_json(*each));

@@ -27,7 +27,7 @@ void idle_question::step(unsigned long changes) {
     }
     bool is_idle = !is_outdated_;
     for (const char* state = "S_IDLE"; !runs_.empty(); runs_.pop_front(), state = "S_NOT_DC") {
-        is_idle &= runs_.front().finish().output.find(state) != std::string::npos;
+        is_idle &= runs_.front().finish().output.contains(state);
     }
     idle_until_ = is_idle ? this_moment() + answer_lasts : moment(0);
     answered_at_ = this_moment();

@@ -29,7 +29,7 @@ void episode_service::step(std::span<const sighting> all, const clock_reading& n
 }
 
 void episode_service::take_request(const std::string& line) {
-    if (line.find("episodes") == std::string::npos) {
+    if (!line.contains("episodes")) {
         return;
     }
     const auto request = control::parse_json(line);

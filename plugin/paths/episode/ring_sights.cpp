@@ -10,7 +10,7 @@ void add_ring(const statistics& ring, episode_input& input) {
     const bool is_running = ring.state == ring_state::running;
     const bool hangs = ring.io_pending >= std::chrono::seconds(1);
     volume.is_read |= is_running && !hangs &&
-                      std::ranges::count(ring.peers, peer_state::unseen, &peer_status::state) == 0;
+                      !std::ranges::contains(ring.peers, peer_state::unseen, &peer_status::state);
     if (!volume.is_lost && !is_running && ring.state != ring_state::watching_slot) {
         volume.is_lost = true;
         volume.error = ring.ring_error;

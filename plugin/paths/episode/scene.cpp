@@ -40,7 +40,7 @@ episode_time scene::not_before_start(episode_time time, node_pair nodes) const {
 }
 
 bool scene::is_member(std::uint32_t node_id) const {
-    return std::ranges::count(input.members, node_id) != 0;
+    return std::ranges::contains(input.members, node_id);
 }
 
 const peer_sight* scene::peer(std::uint32_t node_id) const {
@@ -81,7 +81,7 @@ std::optional<std::size_t> scene::network_of(const ringd::peer_path& path) const
     for (std::size_t index = 0; index < input.networks.size(); ++index) {
         const sensor::network_facts& each = input.networks[index];
         if (each.fixed.contains(path.source) ||
-            std::ranges::count(each.addresses, path.source) != 0) {
+            std::ranges::contains(each.addresses, path.source)) {
             return first_like(index);
         }
     }
@@ -150,7 +150,7 @@ void scene::add_own_nic(std::size_t index) {
                   own.link.name,
                   {own.view.key, own.view.clients, own.view.state, own.view.answered_percent}};
     nic.lacks_address = own.has_carrier && std::ranges::any_of(own.fixed, [&](const auto& each) {
-                            return std::ranges::count(own.addresses, each) == 0;
+                            return !std::ranges::contains(own.addresses, each);
                         });
     if (own.link.index == 0) {
         // No interface has had Corosync's address, as when a network manager waits for a carrier.

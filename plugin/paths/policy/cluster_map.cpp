@@ -68,7 +68,7 @@ std::map<std::uint32_t, node_pair> cluster_map::excluded() const {
                 found.emplace(node_id, *gap);
             }
         } else {
-            joined.insert(joined.end(), side.begin(), side.end());
+            joined.append_range(side);
         }
     }
     return found;

@@ -76,7 +76,7 @@ partition_map map_of(const config::path_rules& settings, const view_map& views,
         found.verdict = split_verdict::unserved;
         found.node_id = *losing;
     } else if (!votes.may_be_ignored && std::ranges::none_of(all, &partition::could_be_quorate) &&
-               std::ranges::count(views, nullptr, &view_map::value_type::second) == 0) {
+               !std::ranges::contains(views, nullptr, &view_map::value_type::second)) {
         found.verdict = split_verdict::none_has_quorum;
     } else if (const auto odd = odd_node(views, proxmox); !odd) {
         found.verdict = split_verdict::nodes_are_alike;

@@ -118,7 +118,7 @@ const path_decision& path_policy::step(const config::path_rules& rules, const pa
     last_step_ = now;
     decision_.needs_evidence = at.needs_evidence;
     const auto is_removed = [&](const auto& each) {
-        return std::ranges::count(input.peers, each.first, &peer_sight::node_id) == 0;
+        return !std::ranges::contains(input.peers, each.first, &peer_sight::node_id);
     };
     std::erase_if(states_, is_removed);
     std::erase_if(decision_.peers, is_removed);

@@ -98,7 +98,7 @@ void side_ranking::add(std::uint32_t node_id, const notes::path_view& view, side
 
 const side_evidence& side_ranking::of(std::uint32_t node_id) const {
     return *std::ranges::find_if(
-        sides_, [&](const auto& each) { return std::ranges::count(each.heard, node_id) != 0; });
+        sides_, [&](const auto& each) { return std::ranges::contains(each.heard, node_id); });
 }
 
 const side_evidence* side_ranking::above(const side_evidence& side) const {

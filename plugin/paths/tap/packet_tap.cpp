@@ -141,7 +141,7 @@ void packet_tap::take_orders() {
     has_orders_ = false;
     const auto ends_of = [](const tapped_flow& flow) { return flow.order().ends; };
     std::erase_if(flows_, [&](const tapped_flow& flow) {
-        return std::ranges::count(orders_, ends_of(flow), &flow_order::ends) == 0;
+        return !std::ranges::contains(orders_, ends_of(flow), &flow_order::ends);
     });
     for (const flow_order& order : orders_) {
         if (const auto flow = std::ranges::find(flows_, order.ends, ends_of);

@@ -26,7 +26,7 @@ class overrider {
           config_(read_quorum_config(command.config, real_quorum_host())),
           status_(cli::ask_status<control::quorum_daemon_status>(command.socket)) {
         for (const auto& word : command.powered_off) {
-            if (std::ranges::count(request_.powered_off, id_of(word)) == 0) {
+            if (!std::ranges::contains(request_.powered_off, id_of(word))) {
                 request_.powered_off.push_back(id_of(word));
             }
         }
@@ -145,7 +145,7 @@ class overrider {
         }
         auto conf = corosync::read_corosync_conf(config_.corosync_conf_path);
         std::erase_if(conf.nodes, [&](const auto& node) {
-            return std::ranges::count(status_.corosync.members, node.node_id) == 0;
+            return !std::ranges::contains(status_.corosync.members, node.node_id);
         });
         auto others = host::other_nodes(conf);
         host::run_on(others,

@@ -167,7 +167,7 @@ class checker {
             return;
         }
         slots_check(volume);
-        if (std::count(input_.ring_volumes.begin(), input_.ring_volumes.end(), volume.path) != 0) {
+        if (std::ranges::contains(input_.ring_volumes, volume.path)) {
             add(severity::note, fmt::format("{}: also carries a ring: a node that loses this "
                                             "volume loses both the ring and the quorum device",
                                             volume.path));

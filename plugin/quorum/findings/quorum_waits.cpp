@@ -19,7 +19,7 @@ std::string name_in(const control::quorum_daemon_status& status, std::uint32_t n
 void add_start_wait(const control::quorum_daemon_status& status, std::vector<finding>& found) {
     std::vector<std::pair<std::uint64_t, std::uint32_t>> waits;
     for (const auto& node : status.nodes) {
-        if (std::ranges::count(status.corosync.members, node.node) != 0 &&
+        if (std::ranges::contains(status.corosync.members, node.node) &&
             (node.state == "starting" || node.state == "running")) {
             waits.emplace_back(node.starting_for_ms.value_or(0), node.node);
         }

@@ -67,7 +67,7 @@ tie_breaker read_ties(toml_section& section, const corosync_conf& conf) {
                 section.fail("tie_breaker",
                              fmt::format("{} has no node with id {}", conf.path, node_id));
             }
-            if (std::count(ties.list.begin(), ties.list.end(), node_id) != 0) {
+            if (std::ranges::contains(ties.list, node_id)) {
                 section.fail("tie_breaker", fmt::format("lists node {} twice", node_id));
             }
             ties.list.push_back(static_cast<std::uint32_t>(node_id));
@@ -98,7 +98,7 @@ ring_volumes volumes_of_rings(const toml::table& root) {
         const auto rest = ring.written.begin() + (ring.is_shared ? 1 : 0);
         all.shared.insert(all.shared.end(), ring.written.begin(), rest);
         all.replicated.insert(all.replicated.end(), rest, ring.written.end());
-        all.replicated.insert(all.replicated.end(), ring.received.begin(), ring.received.end());
+        all.replicated.append_range(ring.received);
     }
     return all;
 }
@@ -107,7 +107,7 @@ ring_volumes volumes_of_rings(const toml::table& root) {
 bool is_on_sealed_rings(const quorum_config& config, const toml::table& root,
                         const quorum_host& host) {
     const auto is_of_ring = [shared = volumes_of_rings(root).shared](const std::string& volume) {
-        return std::ranges::count(shared, volume) != 0;
+        return std::ranges::contains(shared, volume);
     };
     return daemon::were_rings_sealed(root, host.was_sealed) &&
            std::ranges::all_of(config.volumes, is_of_ring) &&

@@ -128,8 +128,8 @@ std::string why_not_the_absent(const quorum_config& config,
                                const std::vector<std::uint32_t>& named) {
     std::vector<std::uint32_t> unnamed;
     for (const cluster_node& node : config.nodes) {
-        const bool is_member = std::ranges::count(members, node.node_id) != 0;
-        const bool is_named = std::ranges::count(named, node.node_id) != 0;
+        const bool is_member = std::ranges::contains(members, node.node_id);
+        const bool is_named = std::ranges::contains(named, node.node_id);
         if (is_member && is_named) {
             return node_names(config, {node.node_id}) +
                    " is a member, so it is not off; name only the other nodes";

@@ -17,7 +17,7 @@ std::uint32_t highest(const partition& part) noexcept {
 }
 
 bool has_node(const partition& part, std::uint32_t node_id) noexcept {
-    return std::find(part.node_ids.begin(), part.node_ids.end(), node_id) != part.node_ids.end();
+    return std::ranges::contains(part.node_ids, node_id);
 }
 
 // Whether the tie-breaker prefers `left`. There is always a winner, since two

@@ -47,8 +47,7 @@ bool volume_agreement::identify(unsigned volume, const uuid& found,
         return true;
     }
     const bool is_another =
-        std::find(uuids_.begin(), uuids_.end(), found) != uuids_.end() ||
-        uuids_[volume].has_value() ||
+        std::ranges::contains(uuids_, found) || uuids_[volume].has_value() ||
         (is_stated(adopted_) && has_volume(in_force_, volume) && !names(adopted_, found));
     if (is_another) {
         foreign_ = volume;

@@ -44,7 +44,7 @@ std::uint32_t mode_number(mode how) noexcept { return how == mode::tie_breaker ?
 
 bool needs(const volume_set& content, std::uint64_t digest) noexcept {
     const auto sets = sets_of(content);
-    return std::find(sets.begin(), sets.end(), digest) != sets.end();
+    return std::ranges::contains(sets, digest);
 }
 
 bool has_replaced(const volume_set& later, const volume_set& earlier) noexcept {

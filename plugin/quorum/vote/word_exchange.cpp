@@ -52,9 +52,8 @@ bool word_exchange::hear(const corosync::group_member& from, std::span<const std
 }
 
 void word_exchange::change_members(std::span<const corosync::group_member> members) {
-    std::erase_if(words_, [&](const auto& each) {
-        return std::ranges::find(members, each.first) == members.end();
-    });
+    std::erase_if(words_,
+                  [&](const auto& each) { return !std::ranges::contains(members, each.first); });
     is_due_ = true;
 }
 

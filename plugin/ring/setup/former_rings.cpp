@@ -8,7 +8,7 @@ namespace {
 
 bool is_ring_somewhere(const plan::plan_facts& input, unsigned link) {
     const auto has_link = [&](const cli::host_config& config) {
-        return std::ranges::count(config.links(), link) != 0;
+        return std::ranges::contains(config.links(), link);
     };
     return has_link(input.config) || std::ranges::any_of(input.others.configs, has_link) ||
            input.running.rings.contains(link) || input.wish.link == link;
@@ -57,7 +57,7 @@ std::vector<unsigned> former_rings_here(const plan::plan_facts& input) {
         }
     }
     auto rings = input.config.links();
-    rings.insert(rings.end(), former.begin(), former.end());
+    rings.append_range(former);
     return corosync::network_links(input.conf, rings).empty() ? std::vector<unsigned>() : former;
 }
 

@@ -79,14 +79,14 @@ void drop_ring(const plan::plan_facts& input, ring_list& rings) {
 ring_layout further_ring(const plan::plan_facts& input, const ring_list& taken,
                          const std::string& volume) {
     ring_layout ring{"dhb0", 0, volume};
-    for (int number = 1; std::ranges::count(taken, ring.interface, &ring_layout::interface) != 0;
+    for (int number = 1; std::ranges::contains(taken, ring.interface, &ring_layout::interface);
          ++number) {
         ring.interface = fmt::format("dhb{}", number);
     }
     for (const unsigned link : corosync::network_links(input.conf, input.config.links())) {
         ring.link = std::max(ring.link, link + 1);
     }
-    while (std::ranges::count(taken, ring.link, &ring_layout::link) != 0) {
+    while (std::ranges::contains(taken, ring.link, &ring_layout::link)) {
         ++ring.link;
     }
     if (ring.link >= corosync::link_count_max) {

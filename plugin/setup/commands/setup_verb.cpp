@@ -42,7 +42,7 @@ struct setup_command : plan::setup_wish {
 };
 
 plan::word_list joined(plan::word_list words, const plan::word_list& more) {
-    words.insert(words.end(), more.begin(), more.end());
+    words.append_range(more);
     return words;
 }
 
@@ -311,7 +311,7 @@ std::vector<host::remote_node> plan_on_others(const setup_command& command,
                 "that on " + node.name);
         }
         for (const auto& step : theirs.steps) {
-            if (std::ranges::count(own.steps, step) == 0) {
+            if (!std::ranges::contains(own.steps, step)) {
                 own.steps.push_back(node.name + ": " + step);
             }
         }
@@ -402,7 +402,7 @@ control::setup_output apply(const setup_command& command, const plan::plan_facts
         }
         for (const auto& step : theirs.steps) {
             const auto line = theirs.needs_all ? step : node.name + ": " + step;
-            changed.insert(changed.end(), std::ranges::count(changed, line) == 0 ? 1 : 0, line);
+            changed.insert(changed.end(), !std::ranges::contains(changed, line) ? 1 : 0, line);
         }
     }
     control::setup_output shown;

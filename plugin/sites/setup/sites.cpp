@@ -20,8 +20,8 @@ void refuse_volumes_if(bool is_wrong, const std::string& text) {
 // Whether the site's array was replaced, and the other site still has the copy of the former one.
 bool has_lost_original(const site_view& view, const std::vector<site_view>& views) {
     const auto copy = view.target.value_or("");
-    return view.send.empty() && std::ranges::count(views, copy, &site_view::send) == 0 &&
-           std::ranges::count(views, copy, &site_view::receive) != 0;
+    return view.send.empty() && !std::ranges::contains(views, copy, &site_view::send) &&
+           std::ranges::contains(views, copy, &site_view::receive);
 }
 
 void refuse_other_sizes(const std::vector<site_view>& views) {

@@ -51,7 +51,7 @@ bool has_just_started(const std::string& socket) {
     const auto status = cli::ring_status_if_any(socket);
     return status &&
            (status->uptime_s < start_s ||
-            std::ranges::count(status->rings, "watching_slot", &control::ring_status::state) != 0);
+            std::ranges::contains(status->rings, "watching_slot", &control::ring_status::state));
 }
 
 // An upgrade runs --local right after the package has restarted diskhbd.

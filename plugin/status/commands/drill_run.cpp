@@ -41,8 +41,8 @@ std::uint64_t random_number() {
 // The key alone makes no copies: they go only to a node that sends receipts.
 bool makes_copies(const std::optional<control::ring_daemon_status>& daemon) {
     return daemon && daemon->paths && daemon->paths->avoid_faulty_network &&
-           std::ranges::count(daemon->paths->nodes, 0U,
-                              &control::node_path_status::packets_acknowledged) == 0;
+           !std::ranges::contains(daemon->paths->nodes, 0U,
+                                  &control::node_path_status::packets_acknowledged);
 }
 
 std::uint64_t packets_copied(const control::ring_daemon_status& daemon) {

@@ -29,8 +29,7 @@ constexpr const char* decisions_folder = "/var/lib/diskhb/decisions";
 void remove_arguments(toml::node& node, bool is_command, secret_filter& secrets) {
     if (auto* const section = node.as_table()) {
         for (auto&& [key, value] : *section) {
-            remove_arguments(value, is_command || key.str().find("command") != std::string::npos,
-                             secrets);
+            remove_arguments(value, is_command || key.str().contains("command"), secrets);
         }
     } else if (auto* const list = node.as_array(); list != nullptr && is_command) {
         std::string command;

@@ -26,7 +26,7 @@ std::optional<std::time_t> seconds_in(std::string_view unit) {
          {" M month months ", 2629800},
          {" y year years ", 31557600}}};
     for (const auto& [names, seconds] : units) {
-        if (names.find(fmt::format(" {} ", unit)) != std::string_view::npos) {
+        if (names.contains(fmt::format(" {} ", unit))) {
             return seconds;
         }
     }

@@ -100,7 +100,7 @@ plan::manager_facts survey_managers(const cli::host_config& config,
     for (const net::attached_network& each : node.networks) {
         if (const auto need = net::need_of_loss(net::manager_kind::network_manager, each, node);
             need != net::loss_need::none &&
-            facts.of_network_manager.find(keeping_section(each.link.name)) != std::string::npos) {
+            facts.of_network_manager.contains(keeping_section(each.link.name))) {
             facts.to_release[each.link.name] = need;
         }
         const auto remover = net::address_remover_of(each.link);

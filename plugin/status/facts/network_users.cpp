@@ -36,7 +36,7 @@ void locate_targets(status::network_users& users, const std::vector<net::ip_addr
     net::netlink kernel;
     auto links = kernel.addresses();
     std::erase_if(links,
-                  [&](const auto& each) { return std::ranges::count(own, each.address) == 0; });
+                  [&](const auto& each) { return !std::ranges::contains(own, each.address); });
     const auto locate = [&](const std::string& text) {
         const auto address = net::resolve(text, net::ip_preference::v4_first);
         if (!address || links.empty()) {

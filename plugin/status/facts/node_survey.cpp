@@ -156,8 +156,7 @@ dlm_facts find_dlm_facts(const corosync::corosync_conf& conf, const daemon::fire
         daemon::run_programs({daemon::program_call{{"modprobe", "--dry-run", "--verbose", "sctp"}}},
                              std::chrono::seconds(2));
     // Hardening guides disable the module with "install sctp /bin/false".
-    const bool is_loadable =
-        results[0].exit_code == 0 && results[0].output.find("install ") == std::string::npos;
+    const bool is_loadable = results[0].exit_code == 0 && !results[0].output.contains("install ");
     facts.has_sctp = is_loadable || !content_of("/proc/net/sctp/snmp").empty();
     facts.firewall = firewall;
     return facts;
@@ -333,8 +332,8 @@ health::qdevice_unit find_qdevice_unit() {
         const auto text =
             content_of(fmt::format("{}/systemd/system/corosync-qdevice.service", folder));
         if (!text.empty()) {
-            return text.find("diskhb-quorumd") != std::string::npos ? health::qdevice_unit::shim
-                                                                    : health::qdevice_unit::real;
+            return text.contains("diskhb-quorumd") ? health::qdevice_unit::shim
+                                                   : health::qdevice_unit::real;
         }
     }
     return health::qdevice_unit::none;

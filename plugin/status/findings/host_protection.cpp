@@ -27,7 +27,7 @@ void judge_own_address(const corosync::corosync_conf& hosts, std::uint32_t own_i
     const auto* const own = hosts.find_node(own_id);
     const auto address =
         own != nullptr ? net::parse_ip_address(own->ring_address[0]) : std::nullopt;
-    if (address && !addresses.empty() && std::ranges::count(addresses, *address) == 0) {
+    if (address && !addresses.empty() && !std::ranges::contains(addresses, *address)) {
         found.push_back(
             host_fault(protection::none,
                        "this host lacks " + own->ring_address[0] + ", its address under [cluster]",

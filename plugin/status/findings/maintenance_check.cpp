@@ -49,7 +49,7 @@ std::string missing_ring(const health::cluster_picture& node) {
     for (const auto& peer : node.own_view().others) {
         if (faults.lacks_spare(node.local_node_id, peer.node_id) &&
             (!faults.has(health::fault_kind::unheard, node.local_node_id, peer.node_id) ||
-             std::ranges::count(node.in_maintenance, peer.node_id) == 0)) {
+             !std::ranges::contains(node.in_maintenance, peer.node_id))) {
             return fmt::format("ring {} does not reach node {}",
                                node.own_view().rings.front().interface, peer.node_id);
         }

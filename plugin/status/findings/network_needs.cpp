@@ -14,7 +14,7 @@ namespace {
 void add_device_need(const char* kind, const network_device& target, const finding& consequence,
                      std::vector<network_need>& needs) {
     const auto has_path = [&](answer wanted) {
-        return std::ranges::count(target.paths, wanted, &network_target::on_cluster_network) != 0;
+        return std::ranges::contains(target.paths, wanted, &network_target::on_cluster_network);
     };
     if (target.paths.empty() || has_path(answer::no)) {
         return;

@@ -87,7 +87,7 @@ class cluster_judge {
         for (const auto& [node_id, note] : picture_.notes) {
             for (const auto& text : note.relay) {
                 add(protection::degraded, {advice, text, "", "network"},
-                    is_network_told() && std::ranges::count(note.relay_actions, text) != 0);
+                    is_network_told() && std::ranges::contains(note.relay_actions, text));
             }
             if (!note.ring_use.empty() && !has_concern()) {
                 add_of_network(protection::degraded,
@@ -125,7 +125,7 @@ class cluster_judge {
     bool has_concern() const { return !concerns_.empty() || !told_.empty(); }
     bool is_network_told() const { return picture_.story.is_of_network; }
     bool is_told_away(std::uint32_t node_id) const {
-        return std::ranges::count(picture_.story.away, node_id) != 0;
+        return std::ranges::contains(picture_.story.away, node_id);
     }
 
     // The story leads on every node, and is as bad as what it tells. It also leads a node's lack of
@@ -145,11 +145,9 @@ class cluster_judge {
         state_.reason = state_.story;
         state_.add({story});
     }
-    bool is_member(std::uint32_t node_id) const {
-        return std::ranges::count(members_, node_id) != 0;
-    }
+    bool is_member(std::uint32_t node_id) const { return std::ranges::contains(members_, node_id); }
     bool is_in_maintenance(std::uint32_t node_id) const {
-        return std::ranges::count(picture_.in_maintenance, node_id) != 0;
+        return std::ranges::contains(picture_.in_maintenance, node_id);
     }
     std::string of(std::uint32_t node_id, const std::string& text) const {
         return picture_.silence ? text : picture_.name(node_id) + ": " + text;
@@ -164,7 +162,7 @@ class cluster_judge {
     }
     bool is_heard(std::uint32_t node_id) const {
         return std::ranges::any_of(picture_.views, [&](const auto& each) {
-            return std::ranges::count(each.second.heard, node_id) != 0;
+            return std::ranges::contains(each.second.heard, node_id);
         });
     }
 
@@ -172,7 +170,7 @@ class cluster_judge {
     bool is_silent(std::uint32_t node_id) const {
         return view(node_id) == nullptr && !is_heard(node_id) &&
                !is_blind(picture_.local_node_id) &&
-               std::ranges::count(picture_.unseen, node_id) == 0;
+               !std::ranges::contains(picture_.unseen, node_id);
     }
 
     // The other members for which reach() gives this answer.
@@ -363,7 +361,7 @@ class cluster_judge {
 
     bool finds_faulty(std::uint32_t node_id, std::uint32_t other) const {
         const auto note = note_from(node_id);
-        return !note.ring_stands_back && std::ranges::count(note.faulty, other) != 0;
+        return !note.ring_stands_back && std::ranges::contains(note.faulty, other);
     }
 
     control::node_note note_from(std::uint32_t node_id) const {
@@ -388,7 +386,7 @@ class cluster_judge {
             return {error, text, "diskhb setup --apply starts it", "ring"};
         }
         // Otherwise diskhbd itself holds the ring back, and its reason has the remedy.
-        if (std::ranges::count(note_from(node_id).storage_faults, ring.link) == 0) {
+        if (!std::ranges::contains(note_from(node_id).storage_faults, ring.link)) {
             return {error, text, "", "storage"};
         }
         return {error, text.substr(0, text.find_last_not_of('.') + 1), "check its storage",
@@ -417,9 +415,9 @@ class cluster_judge {
              is_heard(node_id) ? "repair its network, or start Corosync there if it is stopped"
                                : "start Corosync there",
              "quorum"},
-            is_told_away(node_id) || std::ranges::count(picture_.story.parted, node_id) != 0 ||
+            is_told_away(node_id) || std::ranges::contains(picture_.story.parted, node_id) ||
                 (is_network_told() && own_level_ == protection::none &&
-                 std::ranges::count(picture_.story.nodes, picture_.local_node_id) != 0));
+                 std::ranges::contains(picture_.story.nodes, picture_.local_node_id)));
         return {
             node_id, picture_.name(node_id), "down", "down", is_heard(node_id) ? "ok" : not_known,
             "-"};
@@ -580,7 +578,7 @@ class cluster_judge {
             row.node == picture_.local_node_id && picture_.views.size() == 1;
         for (const auto node_id : is_only_witness ? missing : std::vector{row.node}) {
             const auto name = picture_.name(node_id);
-            if (std::ranges::count(picture_.unseen, node_id) != 0) {
+            if (std::ranges::contains(picture_.unseen, node_id)) {
                 add(protection::unknown,
                     {unknown,
                      fmt::format("cannot check whether {} is heard over the volume: the volume is "
@@ -631,7 +629,7 @@ void cluster_state::add(std::vector<finding> more) {
     }
     std::ranges::copy_if(more, std::back_inserter(findings), [&](const finding& each) {
         return each.level() != protection::full &&
-               std::ranges::count(findings, each.line(), &finding::line) == 0;
+               !std::ranges::contains(findings, each.line(), &finding::line);
     });
 }
 

@@ -296,8 +296,8 @@ class setup_checker {
     // The kernel's workers for a loop device are ordinary threads, whatever priority diskhbd has.
     // Only a note: another service, such as a storage of Proxmox, may log in to the same target.
     void check_login(const ring_volume_paths& volume) {
-        if (std::ranges::count(volume.paths, std::string("iSCSI"),
-                               &volume::path_silence::transport) != 0) {
+        if (std::ranges::contains(volume.paths, std::string("iSCSI"),
+                                  &volume::path_silence::transport)) {
             add(severity::note,
                 fmt::format("{}: the iSCSI login at boot was not checked; it needs node.startup = "
                             "automatic for this target",
@@ -353,7 +353,7 @@ class setup_checker {
         }
         const auto& paths = *input_.status->paths;
         for (const auto& problem : paths.problems) {
-            if (std::ranges::count(paths.failures, problem) == 0) {
+            if (!std::ranges::contains(paths.failures, problem)) {
                 add(severity::advice, "paths: " + problem);
             }
         }

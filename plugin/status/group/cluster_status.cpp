@@ -189,7 +189,7 @@ std::string others_text(const health::cluster_picture& picture, std::uint32_t no
                         const std::vector<std::uint32_t>& reached) {
     std::vector<std::string> missing;
     for (const auto& [other, name] : picture.names) {
-        if (other != node_id && std::find(reached.begin(), reached.end(), other) == reached.end()) {
+        if (other != node_id && !std::ranges::contains(reached, other)) {
             missing.push_back(watch::name_of_node(other, picture.names));
         }
     }

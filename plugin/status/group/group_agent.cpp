@@ -35,7 +35,7 @@ drill::view with_lags(drill::view seen, const control::ring_daemon_status& statu
     for (std::size_t index = 0; !wants_pings(seen) && index < status.rings.size(); ++index) {
         std::uint32_t& most_us = seen.rings.at(index).round_trip_us;
         for (const auto& peer : status.rings[index].peers) {
-            if (std::ranges::count(seen.heard, peer.node) != 0) {
+            if (std::ranges::contains(seen.heard, peer.node)) {
                 most_us = std::max(most_us, static_cast<std::uint32_t>(peer.lag_us_p50));
             }
         }

@@ -62,10 +62,9 @@ control::node_record own_record(const std::string& socket, const history::record
     }
     if (told) {
         std::erase_if(record->episodes, [&](const control::episode& each) {
-            return std::ranges::count(told->episodes, each.id, &control::episode::id) != 0;
+            return std::ranges::contains(told->episodes, each.id, &control::episode::id);
         });
-        record->episodes.insert(record->episodes.end(), told->episodes.begin(),
-                                told->episodes.end());
+        record->episodes.append_range(told->episodes);
     }
     record->now_ms = history::unix_time_ms();
     record->episodes = history::episodes_in(span, record->episodes, record->now_ms);

@@ -80,21 +80,21 @@ void record_collector::take(const corosync::group_member& from, const drill::rec
     if (!is_first && asked_ == from) {
         asked_.reset();
         auto& episodes = known->second.record.episodes;
-        episodes.insert(episodes.end(), told->episodes.begin(), told->episodes.end());
+        episodes.append_range(told->episodes);
         known->second.has_more = has_more && episodes.size() < 2 * history::episodes_max;
     }
 }
 
 std::optional<drill::record_request> record_collector::next_request(
     const std::vector<corosync::group_member>& members) {
-    if (asked_ && std::ranges::count(members, *asked_) != 0) {
+    if (asked_ && std::ranges::contains(members, *asked_)) {
         return std::nullopt;
     }
     asked_.reset();
     // The node that is least far back comes next, so that a time limit costs the oldest outages.
     const control::episode* oldest = nullptr;
     for (const auto& [node_id, each] : arrivals_) {
-        if (each.has_more && std::ranges::count(members, each.from) != 0 &&
+        if (each.has_more && std::ranges::contains(members, each.from) &&
             (oldest == nullptr || each.record.episodes.back().began_ms > oldest->began_ms)) {
             oldest = &each.record.episodes.back();
             asked_ = each.from;

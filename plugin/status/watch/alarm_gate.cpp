@@ -29,7 +29,7 @@ std::optional<watch::interconnect_event> alarm_gate::take(watch::interconnect_ev
 
 bool alarm_gate::is_waiting(const watch::interconnect_state& state) {
     const auto has_left = [&](std::uint32_t node_id) {
-        return std::ranges::count(state.members, node_id) == 0;
+        return !std::ranges::contains(state.members, node_id);
     };
     std::erase_if(network_lost_, has_left);
     std::erase_if(ring_lost_, has_left);

@@ -59,7 +59,7 @@ control::node_record record_keeper::record(const history::record_span& span) {
     hurry();
     book_.follow_clock(history::boot_began_ms());
     auto told = record_of(book_, span, history::unix_time_ms());
-    told.problems.insert(told.problems.end(), told_problems_.begin(), told_problems_.end());
+    told.problems.append_range(told_problems_);
     if (sight_ == sight::absent) {
         told.problems.emplace_back("diskhbd is not responding, so it records nothing at present");
     } else if (sight_ == sight::refused) {
@@ -135,7 +135,7 @@ void record_keeper::step() {
     store_->step(book_, now);
     auto problems = store_->problems(now);
     for (const auto& problem : problems) {
-        if (std::ranges::count(told_problems_, problem) == 0) {
+        if (!std::ranges::contains(told_problems_, problem)) {
             handlers_.on_problem(problem);
         }
     }

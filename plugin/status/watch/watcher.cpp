@@ -48,7 +48,7 @@ std::string cause_of(const watch::interconnect_event& event, const std::string& 
     try {
         const auto status = cli::ask_status<control::ring_daemon_status>(socket, cause_timeout);
         for (const auto& path : text::node_paths(status)) {
-            if (is_start || (std::ranges::count(event.node_ids, path.node) != 0 &&
+            if (is_start || (std::ranges::contains(event.node_ids, path.node) &&
                              path.ring_stands_back == (event.kind == kind::ring_lost))) {
                 paths.push_back(path);
             }

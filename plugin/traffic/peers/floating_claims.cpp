@@ -14,7 +14,7 @@ void append_claim(const std::vector<net::ip_address>& addresses, std::vector<std
     message.push_back(static_cast<std::byte>(addresses.size()));
     for (const auto& each : addresses) {
         const auto bytes = std::as_bytes(std::span(each.bytes).first(each.size_bytes()));
-        message.insert(message.end(), bytes.begin(), bytes.end());
+        message.append_range(bytes);
     }
 }
 
@@ -40,9 +40,8 @@ bool floating_claims::take(const ringd::peer_path& path, std::vector<net::ip_add
     std::erase_if(claims_, [&](const auto& each) { return now >= each.second.until; });
     for (auto& [address, other] : claims_) {
         if (other.node_id != path.node_id) {
-            std::erase_if(other.addresses, [&](const auto& each) {
-                return std::ranges::count(addresses, each) != 0;
-            });
+            std::erase_if(other.addresses,
+                          [&](const auto& each) { return std::ranges::contains(addresses, each); });
         }
     }
     const auto former = claims_.find(path.address);

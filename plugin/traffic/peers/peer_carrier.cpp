@@ -76,7 +76,7 @@ void peer_carrier::take_paths() {
     std::ranges::copy_if(learned_, std::back_inserter(paths),
                          [](const auto& each) { return each.origin == ringd::path_origin::found; });
     std::erase_if(
-        paths_, [&](const auto& each) { return std::ranges::count(paths, each.second.path) == 0; });
+        paths_, [&](const auto& each) { return !std::ranges::contains(paths, each.second.path); });
     for (const auto& path : paths) {
         tokens_ = (tokens_ + tokens_per_path) % (ringd::firewall_test_bit / 2);
         paths_.try_emplace(path.address, carried_path{path, tokens_}).first->second.filters =
@@ -211,8 +211,7 @@ ringd::link_view peer_carrier::view_of(std::uint32_t node_id, std::optional<unsi
         if (!node->links[link].connected) {
             continue;
         }
-        const bool is_ring =
-            std::ranges::count(config_.rings, link, &ringd::ring_config::link) != 0;
+        const bool is_ring = std::ranges::contains(config_.rings, link, &ringd::ring_config::link);
         if (!is_ring && wanted.value_or(link) == link) {
             return ringd::link_view::up;
         }

@@ -99,7 +99,7 @@ firewall::kernel_wish peer_routes::wish_for(need wanted) {
     for (const auto& path : wanted.on_ring) {
         const firewall::held_address held{wanted.interface_index, path.source};
         if ((path.link || path.origin == path_origin::found || homes_.contains(path.source)) &&
-            std::ranges::count(wish.addresses, held) == 0) {
+            !std::ranges::contains(wish.addresses, held)) {
             wish.addresses.push_back(held);
         }
     }
@@ -107,7 +107,7 @@ firewall::kernel_wish peer_routes::wish_for(need wanted) {
         // The addresses of a found subnet talk only to each other.
         std::erase_if(wanted.all, [&](const peer_path& path) {
             return path.origin == path_origin::found &&
-                   std::ranges::count(wanted.on_ring, path) == 0;
+                   !std::ranges::contains(wanted.on_ring, path);
         });
         wish.rules = rules_for(wanted.all, wanted.network_ports, floating_);
     }
@@ -119,12 +119,12 @@ void peer_routes::add_own_floating(need& wanted,
                                    const std::vector<net::interface_address>& present) {
     for (auto& [address, claimed] : wanted.floating) {
         std::erase_if(claimed, [&](const auto& each) {
-            return std::ranges::count(present, each, &net::interface_address::address) != 0;
+            return std::ranges::contains(present, each, &net::interface_address::address);
         });
     }
     for (const auto& each : present) {
         if (each.interface_index != wanted.interface_index &&
-            std::ranges::count(wanted.all, each.address, &peer_path::source) != 0) {
+            std::ranges::contains(wanted.all, each.address, &peer_path::source)) {
             homes_[each.address] = each;
         }
     }
@@ -153,8 +153,8 @@ std::vector<net::prefix_route> peer_routes::routes_for(const need& wanted) {
         addresses.push_back(path.address);
         for (const auto& address : addresses) {
             route.destination = {address, address.host_prefix_bits()};
-            if (std::ranges::count(routes, route.destination, &net::prefix_route::destination) ==
-                0) {
+            if (!std::ranges::contains(routes, route.destination,
+                                       &net::prefix_route::destination)) {
                 routes.push_back(route);
             }
         }

@@ -49,7 +49,7 @@ void address_claims::begin(const net::ip_address& address, claim fresh) {
 
 void address_claims::take(std::uint32_t node_id, const relay_message& request, time now) {
     for (auto& [address, each] : claims_) {
-        if (each.node_id == node_id && std::ranges::count(request.addresses, address) == 0) {
+        if (each.node_id == node_id && !std::ranges::contains(request.addresses, address)) {
             each.state = phase::released;
             each.announced = announcements;  // its holder does that
         }
@@ -167,7 +167,7 @@ void address_claims::expire(time now) {
 bool address_claims::is_over(const net::ip_address& address, const claim& each, time now) const {
     if (each.node_id == 0) {
         return each.announced == announcements || now >= each.until ||
-               std::ranges::count(port_.addresses, address) == 0;
+               !std::ranges::contains(port_.addresses, address);
     }
     return port_.reserved.contains(address) || now - std::max(each.until, each.used_at) >= linger;
 }

@@ -23,8 +23,8 @@ cut_ports::match cut_ports::find(relay_kind way, std::span<const std::byte> byte
         const auto packet =
             relay_now() < port->until ? port->filter.pass(way, bytes) : std::nullopt;
         if (packet &&
-            std::ranges::count(port->addresses, way == relay_kind::inbound ? packet->destination
-                                                                           : packet->source) != 0) {
+            std::ranges::contains(port->addresses, way == relay_kind::inbound ? packet->destination
+                                                                              : packet->source)) {
             return {index, port, *packet};
         }
     }

@@ -52,8 +52,7 @@ std::vector<std::uint32_t> relay_broker::candidates_for(const sensor::network_fa
     const auto paths = paths_by(port);
     std::vector<std::uint32_t> found;
     std::ranges::copy_if(partners, std::back_inserter(found), [&](std::uint32_t each) {
-        return !port.cluster_link ||
-               std::ranges::count(paths, each, &ringd::peer_path::node_id) != 0;
+        return !port.cluster_link || std::ranges::contains(paths, each, &ringd::peer_path::node_id);
     });
     return found;
 }
@@ -111,10 +110,10 @@ const sensor::network_facts* relay_broker::admit(std::uint32_t from, const relay
     const auto& networks = seen_.own->networks;
     const auto port = std::ranges::find_if(networks, [&](const sensor::network_facts& each) {
         const bool fits = is_request ? each.has_carrier && is_on_link(message.port, each) &&
-                                           std::ranges::count(each.addresses, message.port) == 0
+                                           !std::ranges::contains(each.addresses, message.port)
                                      : name_of(each) == message.port;
         return fits && covered_.contains(each.link.name) &&
-               std::ranges::count(candidates_for(each, partners), from) != 0;
+               std::ranges::contains(candidates_for(each, partners), from);
     });
     if (port == networks.end()) {
         return nullptr;
@@ -242,7 +241,7 @@ relay_message relay_broker::take_request(std::uint32_t from, const sensor::netwo
     // `peers` carries the version of IP in which the nodes know each other here.
     offer.has_node_as_client =
         std::ranges::any_of(claims.asked_by_nodes(from), [&](const auto& each) {
-            return std::ranges::count(port.fixed, each.family, &net::ip_address::family) == 0;
+            return !std::ranges::contains(port.fixed, each.family, &net::ip_address::family);
         });
     offer.mtu_bytes = static_cast<std::uint16_t>(std::min(port.link.mtu_bytes, net::mtu_bytes_max));
     return offer;
@@ -265,7 +264,7 @@ port_surroundings relay_broker::surroundings_of(const sensor::network_facts& por
         if (seen_.own->of_nodes.contains(each.address)) {
             node_macs_.try_emplace(each.address, each.mac);
         } else if (each.interface_index == port.link.index &&
-                   std::ranges::count(port.gateways, each.address) != 0) {
+                   std::ranges::contains(port.gateways, each.address)) {
             around.gateways.push_back({each.address, each.mac});
         }
     }

@@ -112,7 +112,7 @@ std::optional<net::ip_packet> relay_filter::pass(relay_kind way,
     const net::ip_address& remote = is_inbound ? packet->source : packet->destination;
     const auto header = net::parse_transport(bytes, *packet);
     if (!header || nodes.contains(remote) ||
-        std::ranges::count(ringd::peer_protocols(remote.family), header->protocol) == 0) {
+        !std::ranges::contains(ringd::peer_protocols(remote.family), header->protocol)) {
         return std::nullopt;
     }
     // An IPv6 gateway is often known only by its link-local address.

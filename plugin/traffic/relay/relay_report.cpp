@@ -96,7 +96,7 @@ void relay_journal::step(control::relay_status now) {
         follow_proof(each, proofs_[key] = proofs[key]);
     }
     for (const std::string& each : now.problems) {
-        if (std::ranges::count(former_.problems, each) == 0) {
+        if (!std::ranges::contains(former_.problems, each)) {
             log_.warn("{}", each);
         }
     }

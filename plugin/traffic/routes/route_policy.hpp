@@ -68,7 +68,7 @@ class route_policy {
     // justify moving connections.
     std::uint32_t choose(const std::vector<std::uint32_t>& usable) const {
         const auto is_usable = [&](std::uint32_t node_id) {
-            return std::find(usable.begin(), usable.end(), node_id) != usable.end();
+            return std::ranges::contains(usable, node_id);
         };
         if (current_.carrier != 0 && is_usable(current_.carrier)) {
             return current_.carrier;

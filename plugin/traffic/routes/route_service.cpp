@@ -354,7 +354,7 @@ void route_service::on_message(std::uint32_t from, std::span<const std::byte> by
     }
     const auto now = clock_now();
     const auto names = [](const std::vector<std::string>& all, const std::string& name) {
-        return std::find(all.begin(), all.end(), name) != all.end();
+        return std::ranges::contains(all, name);
     };
     for (auto& route : used_) {
         if (route->config->is_carrier(from)) {

@@ -199,7 +199,7 @@ void capture::read_clocks() {
             if (!decoded) {
                 continue;
             }
-            if (here_.count(owners_.node_of(slot)) != 0) {
+            if (here_.contains(owners_.node_of(slot))) {
                 clocks_[slot] = {node_clock::source::host, host_offset_ns()};
             } else if (is_first) {
                 beats[slot] = decoded->sequence;

@@ -19,10 +19,10 @@ copy_lag lag_of(const control::ring_status& ring) {
     copy_lag lag;
     lag.ring = ring.interface;
     for (const auto& area : ring.receive) {
-        lag.nodes.insert(lag.nodes.end(), area.nodes.begin(), area.nodes.end());
+        lag.nodes.append_range(area.nodes);
     }
     for (const auto& peer : ring.peers) {
-        if (std::ranges::find(lag.nodes, peer.node) == lag.nodes.end()) {
+        if (!std::ranges::contains(lag.nodes, peer.node)) {
             continue;
         }
         // The recent maximum, so that an outage of the link between the sites is forgotten

@@ -43,7 +43,7 @@ class block {
         return *this;
     }
     block& padded(std::span<const std::byte> content) {
-        bytes_.insert(bytes_.end(), content.begin(), content.end());
+        bytes_.append_range(content);
         bytes_.resize((bytes_.size() + 3) / 4 * 4);
         return *this;
     }

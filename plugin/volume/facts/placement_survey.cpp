@@ -16,7 +16,7 @@ std::vector<finding> survey_placements(const cli::host_config& config) {
     }
     const auto shared = config.shared_volumes();
     for (const auto& path : std::set(shared.begin(), shared.end())) {
-        const bool is_quorum_volume = std::ranges::count(config.quorum_volumes, path) != 0;
+        const bool is_quorum_volume = std::ranges::contains(config.quorum_volumes, path);
         std::ranges::move(placement_warnings(path, placement_of(path), is_quorum_volume),
                           std::back_inserter(found));
     }

@@ -22,7 +22,7 @@ std::string mark_of_owner(const logical_volume& logical) {
     if (!logical.system_id.empty()) {
         return "system ID " + logical.system_id;
     }
-    const bool has_tag = ("," + logical.group_tags + ",").find(",pacemaker,") != std::string::npos;
+    const bool has_tag = ("," + logical.group_tags + ",").contains(",pacemaker,");
     return has_tag ? "tag pacemaker" : "";
 }
 

@@ -92,7 +92,7 @@ struct totals {
             fmt::print("  {:<15} {:>10}\n", name_of(static_cast<diskhb::test::intrusion>(i)),
                        intrusions[i]);
         }
-        return std::ranges::count(intrusions, 0U) == 0;
+        return !std::ranges::contains(intrusions, 0U);
     }
 
     // Prints the totals. Returns whether every kind of fault occurred and was enabled in at least a
@@ -196,8 +196,7 @@ int main(int argc, char** argv) {
         seeds = soak_seeds;
     }
     for (std::size_t kind = 0; kind < world_fault_count; ++kind) {
-        how.without[kind] = std::count(without.begin(), without.end(),
-                                       name_of(static_cast<world_fault>(kind))) != 0;
+        how.without[kind] = std::ranges::contains(without, name_of(static_cast<world_fault>(kind)));
     }
 
     if (single >= 0) {

@@ -170,7 +170,7 @@ json decision_file::take_value(const json& layout) {
     }
     row numbers;
     for (const row& each : rows_) {
-        numbers.insert(numbers.end(), each.begin(), each.end());
+        numbers.append_range(each);
     }
     return unflatten(layout, numbers);
 }

@@ -38,7 +38,7 @@ class saving_test : public testing::Test {
         std::vector<std::string> found;
         std::istringstream lines(logged_.str());
         for (std::string line; std::getline(lines, line);) {
-            if (line.find(part) != std::string::npos) {
+            if (line.contains(part)) {
                 found.push_back(line);
             }
         }

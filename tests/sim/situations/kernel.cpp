@@ -149,7 +149,7 @@ void kernel::add_neighbours(unsigned network, int index, net::host_network& foun
     const line& the = at_.the;
     const auto has_client = [&](place_kind place) {
         return network == the.serves_on && services_.has_service(node_, 0) &&
-               std::ranges::count(the.places, place) != 0;
+               std::ranges::contains(the.places, place);
     };
     for (unsigned who = 0; wires_.has_carrier(node_, network) && who < hosts_most; ++who) {
         const bool is_known =

@@ -216,7 +216,7 @@ node_set manager::unclean(node_set online) const {
         const auto& services = nodes_[node].services;
         const bool cannot_stop =
             has(online, node) &&
-            std::ranges::count(services, run_state::stop_failed, &instance::state) != 0;
+            std::ranges::contains(services, run_state::stop_failed, &instance::state);
         found |= is_lost || cannot_stop ? only(node) : 0;
     }
     return at_.the.stonith == stonith_kind::off ? 0 : found;

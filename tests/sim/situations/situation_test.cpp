@@ -144,8 +144,7 @@ TEST(situation_protocol, refuses_what_it_cannot_play) {
              {R"("favourite": "n3")", "favourite is \"n3\""},
              {R"("arms": ["both"])", "arms is \"both\""},
              {R"("room": "one")", "must be number"}}) {
-        EXPECT_NE(reply(line_with(changes)).value("refused", "").find(words), std::string::npos)
-            << changes;
+        EXPECT_TRUE(reply(line_with(changes)).value("refused", "").contains(words)) << changes;
     }
     EXPECT_TRUE(json::parse(reply_to("\xff{", {})).contains("refused"));
 }

@@ -129,7 +129,7 @@ TEST(channel_frame_buffer, reassembles_frames_wherever_the_stream_is_split) {
                                    max_message_bytes, std::size_t{3}, max_message_bytes}) {
         sent.emplace_back(size, static_cast<std::byte>(sent.size() + 1));
         const auto bytes = frame_of(frame_kind::message, sent.size(), sent.back());
-        stream.insert(stream.end(), bytes.begin(), bytes.end());
+        stream.append_range(bytes);
     }
     for (std::uint64_t seed = 1; seed <= 8; ++seed) {
         frame_buffer buffer;

@@ -114,7 +114,7 @@ TEST(copy_now, reports_that_no_daemon_answers) {
         FAIL() << "nothing was thrown";
     } catch (const setup_error& error) {
         EXPECT_EQ(error.exit_code(), exit_no_daemon);
-        EXPECT_NE(std::string(error.what()).find("/nowhere/diskhbd.sock"), std::string::npos);
+        EXPECT_TRUE(std::string(error.what()).contains("/nowhere/diskhbd.sock"));
     }
 }
 

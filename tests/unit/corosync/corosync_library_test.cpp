@@ -42,7 +42,7 @@ TEST(cs_error, has_a_message_for_every_value) {
     for (int value = 2; value <= 100; ++value) {
         const std::string text = corosync::cs_category().message(value);
         EXPECT_GT(text.size(), 20u) << value;
-        EXPECT_EQ(text.find('\n'), std::string::npos);
+        EXPECT_FALSE(text.contains('\n'));
     }
 }
 

@@ -144,10 +144,10 @@ TEST_F(waiting_daemon, reports_what_it_waits_for_and_continues_once_available) {
         },
         log_);
     EXPECT_EQ(config, 5);
-    EXPECT_NE(ready.find("READY=1\nSTATUS=waiting: no such name: n1"), std::string::npos) << ready;
-    EXPECT_NE(reply.find("\"waiting_for\":\"no such name: n1\""), std::string::npos) << reply;
-    EXPECT_NE(reply.find("\"ok\":false"), std::string::npos) << reply;
-    EXPECT_NE(text_.str().find("waiting: no such name: n1"), std::string::npos) << text_.str();
+    EXPECT_TRUE(ready.contains("READY=1\nSTATUS=waiting: no such name: n1")) << ready;
+    EXPECT_TRUE(reply.contains("\"waiting_for\":\"no such name: n1\"")) << reply;
+    EXPECT_TRUE(reply.contains("\"ok\":false")) << reply;
+    EXPECT_TRUE(text_.str().contains("waiting: no such name: n1")) << text_.str();
     EXPECT_FALSE(std::filesystem::exists(control_path())) << "the socket is free for the daemon";
 }
 
@@ -177,7 +177,7 @@ TEST_F(waiting_daemon, exits_at_once_on_request) {
         log_);
     EXPECT_FALSE(config);
     EXPECT_EQ(attempts, 1);
-    EXPECT_NE(notified().find("STOPPING=1"), std::string::npos);
+    EXPECT_TRUE(notified().contains("STOPPING=1"));
 }
 
 }  // namespace

@@ -15,11 +15,10 @@ boost::system::error_code device(int error) { return {error, boost::system::syst
 
 TEST(io_error, names_the_cause_and_what_to_do) {
     EXPECT_EQ(describe_io_error(device(EIO)), "Input/output error");
-    EXPECT_NE(describe_io_error(device(EROFS)).find("Read-only file system (the device is write-"),
-              std::string::npos);
-    EXPECT_NE(describe_io_error(device(ENOSPC)).find("extend the thin pool"), std::string::npos);
-    EXPECT_NE(describe_io_error(device(EBADE)).find("SCSI reservation conflict"),
-              std::string::npos);
+    EXPECT_TRUE(
+        describe_io_error(device(EROFS)).contains("Read-only file system (the device is write-"));
+    EXPECT_TRUE(describe_io_error(device(ENOSPC)).contains("extend the thin pool"));
+    EXPECT_TRUE(describe_io_error(device(EBADE)).contains("SCSI reservation conflict"));
     // The texts of strerror(3) for these errors are misleading: "No data available", "Link has been
     // severed".
     EXPECT_TRUE(describe_io_error(device(ENODATA)).starts_with("critical medium error ("));

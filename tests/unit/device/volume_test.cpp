@@ -137,7 +137,7 @@ TEST_P(volume_on, of_format_1_is_refused_with_one_line) {
     EXPECT_EQ(refused.error(), errc::format_1);
     const auto line = volume_error("/dev/x", refused.error());
     EXPECT_EQ(line.exit_code(), exit_format);
-    EXPECT_NE(std::string(line.what()).find("diskhb format --upgrade"), std::string::npos);
+    EXPECT_TRUE(std::string(line.what()).contains("diskhb format --upgrade"));
 }
 
 TEST_P(volume_on, refuses_another_cluster_name) {
@@ -250,7 +250,7 @@ TEST(smallest_ring_bytes, grows_with_the_blocks) {
 TEST(make_superblock, generates_a_version_4_uuid) {
     const auto text = format::to_string(make(4096, 4 * mib).volume_uuid);
     EXPECT_EQ(text[14], '4');
-    EXPECT_NE(std::string("89ab").find(text[19]), std::string::npos);
+    EXPECT_TRUE(std::string("89ab").contains(text[19]));
 }
 
 }  // namespace

@@ -74,7 +74,7 @@ TEST(control_reply, of_a_status_names_rings_peers_and_every_counter) {
     nodes.text = "node 3 was added";
     const auto text =
         ringd::status_reply(config, nodes, {snapshot}, {}, {}, std::chrono::seconds(5));
-    EXPECT_EQ(text.find('\n'), std::string::npos);
+    EXPECT_FALSE(text.contains('\n'));
     const auto value = json::parse(text);
     EXPECT_TRUE(value["ok"].get<bool>());
     EXPECT_EQ(value["uptime_s"], 5);

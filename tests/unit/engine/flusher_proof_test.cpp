@@ -53,10 +53,9 @@ TEST_F(flusher_proof_test, writes_nothing_to_a_volume_reformatted_while_it_was_i
     run(500 * ms);
     EXPECT_TRUE(flusher_->lost());
     EXPECT_EQ(flusher_->loss().error, errc::volume_changed);
-    EXPECT_NE(flusher_->loss().detail.find("expected the volume with uuid 01020304"),
-              std::string::npos)
+    EXPECT_TRUE(flusher_->loss().detail.contains("expected the volume with uuid 01020304"))
         << flusher_->loss().detail;
-    EXPECT_NE(flusher_->loss().detail.find("found uuid fe020304"), std::string::npos);
+    EXPECT_TRUE(flusher_->loss().detail.contains("found uuid fe020304"));
     EXPECT_EQ(tally_.foreign_blocks, 0U);
     EXPECT_EQ(count(counter::volume_changes), 1U);
     EXPECT_EQ(count(counter::write_errors), 0U);

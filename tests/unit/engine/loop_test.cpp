@@ -108,8 +108,8 @@ TEST_F(loop_test, abandons_a_foreign_volume_and_resumes_when_its_own_is_back) {
     ring_.replace(block);
     run(5000 * ms);
     EXPECT_EQ(receiver_->state().state, ring_state::refused);
-    EXPECT_NE(receiver_->state().error.find("uuid 01020304"), std::string::npos);
-    EXPECT_NE(receiver_->state().error.find("found uuid fe020304"), std::string::npos)
+    EXPECT_TRUE(receiver_->state().error.contains("uuid 01020304"));
+    EXPECT_TRUE(receiver_->state().error.contains("found uuid fe020304"))
         << receiver_->state().error;
     EXPECT_LE(tally_.foreign_blocks, 1U);  // at most one beat before the flusher notices
     const std::uint64_t tries = opener_.tries();
@@ -155,7 +155,7 @@ TEST_F(loop_test, reports_the_device_error) {
     }
     port_->set_open_error(EROFS);
     run(600 * ms);
-    EXPECT_NE(flusher_->state().error.find("write-protected"), std::string::npos);
+    EXPECT_TRUE(flusher_->state().error.contains("write-protected"));
     EXPECT_EQ(flusher_->state().io_errno, EROFS);
     port_->set_open_error(0);
     port_->set_all_rates(0);

@@ -34,8 +34,7 @@ class sealed_nodes : public testing::Test {
         return test::eventually([&] {
             std::this_thread::sleep_for(1ms);
             const auto now = refused.statistics();
-            return now.state == ring_state::refused &&
-                   now.ring_error.find(text) != std::string::npos;
+            return now.state == ring_state::refused && now.ring_error.contains(text);
         });
     }
 

@@ -119,9 +119,8 @@ TEST_P(node_sites_test, refuse_a_replica_of_their_own_send_volume) {
     one.start();
     ASSERT_TRUE(eventually([&] { return area_of(one).state == ring_state::refused; }));
     ASSERT_TRUE(eventually([&] { return one.statistics().state == ring_state::running; }));
-    EXPECT_NE(area_of(one).error.find(copy.path() +
-                                      ": The receive volume is this node's own send volume"),
-              std::string::npos);
+    EXPECT_TRUE(area_of(one).error.contains(copy.path() +
+                                            ": The receive volume is this node's own send volume"));
     EXPECT_EQ(one.statistics().ring_error, area_of(one).error);
     EXPECT_EQ(one.statistics().peers.at(1).state, peer_state::unknown);
 }

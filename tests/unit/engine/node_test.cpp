@@ -201,7 +201,7 @@ TEST_P(node_test, keeps_running_and_names_a_peer_without_a_slot) {
     EXPECT_EQ(one.submit(100, packet_type::cluster, {}), errc::no_such_node);
     EXPECT_EQ(one.statistics().state, ring_state::running);
     EXPECT_EQ(one.statistics().peers.size(), 2U);
-    EXPECT_NE(one.statistics().ring_error.find("has no slot for node 100"), std::string::npos);
+    EXPECT_TRUE(one.statistics().ring_error.contains("has no slot for node 100"));
 }
 
 TEST_P(node_test, carries_datagrams_and_messages_between_any_ids) {

@@ -200,8 +200,8 @@ TEST_F(receiver_test, abandons_a_device_with_foreign_contents) {
         run(20 * ms);
         ASSERT_TRUE(receiver_->lost());
         EXPECT_EQ(receiver_->loss().error, errc::volume_changed);
-        EXPECT_NE(receiver_->loss().detail.find(is_formatted ? "found uuid fe02" : "no superblock"),
-                  std::string::npos)
+        EXPECT_TRUE(
+            receiver_->loss().detail.contains(is_formatted ? "found uuid fe02" : "no superblock"))
             << receiver_->loss().detail;
         EXPECT_FALSE(proof_.allows(ring_.volume().place(), 1, ring_.now_ns()));
         receiver_->detach();

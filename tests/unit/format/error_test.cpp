@@ -82,7 +82,7 @@ TEST(error, names_the_bit_of_an_unknown_feature) {
             const boost::system::error_code code =
                 static_cast<errc>(static_cast<int>(kind) + static_cast<int>(bit));
             EXPECT_EQ(unknown_feature_bit(code), bit);
-            EXPECT_NE(code.message().find(text), std::string::npos) << code.message();
+            EXPECT_TRUE(code.message().contains(text)) << code.message();
             EXPECT_STREQ(error_name(static_cast<errc>(code.value())), error_name(kind));
             char buffer[256];
             EXPECT_EQ(code.message(buffer, sizeof buffer), code.message());

@@ -83,8 +83,7 @@ TEST(superblock, refuses_unknown_incompatible_features_by_their_number) {
         EXPECT_EQ(unknown_feature_bit(refused.error()), bit);
         EXPECT_STREQ(error_name(static_cast<errc>(refused.error().value())),
                      "unknown_incompatible_feature");
-        EXPECT_NE(refused.error().message().find("feature bit " + std::to_string(bit) + ","),
-                  std::string::npos);
+        EXPECT_TRUE(refused.error().message().contains("feature bit " + std::to_string(bit) + ","));
     }
 }
 

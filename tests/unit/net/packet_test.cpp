@@ -43,7 +43,7 @@ bytes ip(const char* source, const char* destination, std::uint8_t protocol, con
     put_big_endian(packet, v4 ? 2 : 4, payload.size() + (v4 ? 20 : 0));
     put_address(packet, v4 ? 12 : 8, from);
     put_address(packet, v4 ? 16 : 24, address(destination));
-    packet.insert(packet.end(), payload.begin(), payload.end());
+    packet.append_range(payload);
     return packet;
 }
 

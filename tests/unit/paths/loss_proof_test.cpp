@@ -120,7 +120,7 @@ TEST_F(loss_proof_test, does_not_blame_the_network_for_a_corosync_that_hangs) {
     peer.up = 0;
     EXPECT_EQ(pass(7s), "");
     sight = {};
-    EXPECT_EQ(pass(1min).find("network"), std::string::npos);
+    EXPECT_FALSE(pass(1min).contains("network"));
 }
 
 TEST_F(loss_proof_test, blames_nothing_for_its_own_start) {

@@ -66,7 +66,7 @@ TEST(firewall_plan, puts_no_odd_name_into_a_command_without_quotes) {
         const auto plan = setup::plan_for(input);
         EXPECT_THAT(plan.firewall_command, AllOf(Not(HasSubstr("=$(x)")), Not(HasSubstr(" $(x)"))));
         EXPECT_THAT(plan.notes, Not(Contains(testing::ContainsRegex("(iifname|in on) [$]"))));
-        EXPECT_TRUE(plan.firewall_command.find("'$(x)'") != std::string::npos ||
+        EXPECT_TRUE(plan.firewall_command.contains("'$(x)'") ||
                     testing::Matches(Contains(HasSubstr("by hand")))(plan.notes));
     }
 }

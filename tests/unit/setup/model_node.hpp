@@ -252,9 +252,7 @@ class model_node {
 
     void change_cib(const plan::word_list& words) {
         for (const char* const type : {"ring", "quorum"}) {
-            const auto has = [&](const std::string& text) {
-                return words.back().find(text) != std::string::npos;
-            };
+            const auto has = [&](const std::string& text) { return words.back().contains(text); };
             if (words.at(1) == "--create" && has(fmt::format("type=\"{}\"", type))) {
                 agents.insert(type);
             } else if (has(fmt::format("primitive[@id='diskhb-{}']", type))) {

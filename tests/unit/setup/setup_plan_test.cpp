@@ -72,7 +72,7 @@ TEST(setup_plan, writes_the_device_only_when_all_nodes_vote) {
     const auto input = plain_cluster(3);
     const auto plan = setup::plan_for(input);
     const auto writes = std::ranges::find_if(plan.steps, [&](const auto& step) {
-        return std::ranges::count(step.actions, input.conf.path, &plan::setup_action::file) != 0;
+        return std::ranges::contains(step.actions, input.conf.path, &plan::setup_action::file);
     });
     ASSERT_NE(writes, plan.steps.end());
     EXPECT_EQ(writes->needs, plan::precondition::voting);

@@ -77,12 +77,12 @@ TEST(copy_attributes, are_set_without_a_daemon_or_without_replication) {
 
 TEST(copy_status_text, shows_a_ring_with_its_lag_and_its_error) {
     const auto text = copy_status_text(status_of({ring("refused", 3, "no copy")}));
-    EXPECT_NE(text.find("dhb0"), std::string::npos);
-    EXPECT_NE(text.find("/dev/a to /dev/b\n  no copy\n"), std::string::npos);
-    EXPECT_NE(text.find("3.0 ms behind; lag 2.1 ms (p50)"), std::string::npos);
-    EXPECT_NE(text.find("last copied: 180 ms ago"), std::string::npos);
-    EXPECT_NE(copy_status_text(status_of({control::copied_ring()})).find("last copied: never"),
-              std::string::npos);
+    EXPECT_TRUE(text.contains("dhb0"));
+    EXPECT_TRUE(text.contains("/dev/a to /dev/b\n  no copy\n"));
+    EXPECT_TRUE(text.contains("3.0 ms behind; lag 2.1 ms (p50)"));
+    EXPECT_TRUE(text.contains("last copied: 180 ms ago"));
+    EXPECT_TRUE(
+        copy_status_text(status_of({control::copied_ring()})).contains("last copied: never"));
 }
 
 }  // namespace

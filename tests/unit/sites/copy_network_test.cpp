@@ -73,7 +73,7 @@ TEST_F(copy_network_test, accepts_messages_only_from_the_address_of_the_claimed_
 TEST_F(copy_network_test, reports_why_it_cannot_receive) {
     network(1);
     copy_network second(loop_, configs_[0], [](const copy_message&) { FAIL(); });
-    EXPECT_NE(second.open().find("on 127.0.0.1: "), std::string::npos);
+    EXPECT_TRUE(second.open().contains("on 127.0.0.1: "));
     configs_[1].network.erase(configs_[1].network.begin() + 1);
     copy_network nowhere(loop_, configs_[1], [](const copy_message&) { FAIL(); });
     EXPECT_EQ(nowhere.open(), "/etc/corosync/corosync.conf has no ring0_addr for this node");

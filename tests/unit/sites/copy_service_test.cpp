@@ -83,8 +83,7 @@ TEST_F(two_nodes, an_error_of_the_other_node_is_not_overtaken_by_an_answer_to_th
     const auto reply = ask(2);
     ASSERT_TRUE(reply.is_object());
     EXPECT_FALSE(reply.value("ok", true)) << reply;
-    EXPECT_NE(reply.value("error", "").find("diskhb-copyd is not responding"), std::string::npos)
-        << reply;
+    EXPECT_TRUE(reply.value("error", "").contains("diskhb-copyd is not responding")) << reply;
     EXPECT_EQ(nodes_[1].service->report(nodes_[1].config.rings.front()).peer_requests, 1U);
 }
 
@@ -114,13 +113,11 @@ TEST_F(two_nodes, rate_limits_a_request_flood_and_still_serves_the_next_request)
     nodes_[1].config.rings.front().roles.copy.mode = copy_mode::storage;
     flood();
     const auto refused = ask(2);
-    EXPECT_NE(refused.value("error", "").find("the storage copies the volume itself"),
-              std::string::npos)
+    EXPECT_TRUE(refused.value("error", "").contains("the storage copies the volume itself"))
         << refused;
     nodes_[1].config.rings.front().roles.copy.mode = copy_mode::builtin;
     const auto asked = ask(2);
-    EXPECT_NE(asked.value("error", "").find("diskhb-copyd is not responding"), std::string::npos)
-        << asked;
+    EXPECT_TRUE(asked.value("error", "").contains("diskhb-copyd is not responding")) << asked;
 }
 
 }  // namespace

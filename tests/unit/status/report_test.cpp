@@ -46,7 +46,7 @@ TEST(secret_filter, leaves_of_the_cib_only_what_says_how_the_cluster_reacts) {
       <docker image="web" options="-e PIN=tiger" run-command="/bin/web tiger"/>
       <recipient value="https://me:tiger@host"/><alert path="/bin/mail --password=tiger"/>
     </configuration>)");
-    EXPECT_EQ(clean.find("tiger"), std::string::npos) << clean;
+    EXPECT_FALSE(clean.contains("tiger")) << clean;
     const pacemaker::xml_node left(clean);
     EXPECT_EQ(left.values("//@value[.!='(removed)']"),
               (std::vector<std::string>{"false", "secret= (removed)", "n1"}));

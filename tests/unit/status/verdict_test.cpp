@@ -448,12 +448,12 @@ TEST(quorum_attributes, name_a_volume_that_is_lost_or_silent) {
     auto status = quorum_status();
     status.volumes[0].state = "lost";
     status.volumes[0].error = "I/O error";
-    EXPECT_NE(quorum_attributes(status).find("degraded=1\nreason=volume /dev/q is lost: I/O error"),
-              std::string::npos);
+    EXPECT_TRUE(
+        quorum_attributes(status).contains("degraded=1\nreason=volume /dev/q is lost: I/O error"));
     status = quorum_status();
     status.volumes[0].io_pending_ms = 3001;
-    EXPECT_NE(quorum_attributes(status).find("volumes=0\n"), std::string::npos);
-    EXPECT_NE(quorum_attributes(status).find("volume /dev/q is silent"), std::string::npos);
+    EXPECT_TRUE(quorum_attributes(status).contains("volumes=0\n"));
+    EXPECT_TRUE(quorum_attributes(status).contains("volume /dev/q is silent"));
 }
 
 TEST(quorum_attributes, are_set_when_no_daemon_answers) {
@@ -524,8 +524,8 @@ TEST(one_judgement, misses_no_link_of_a_second_ring) {
         return state.level == protection::full ? "" : state.reason;
     };
     EXPECT_EQ(reason_with(true, true), "");
-    EXPECT_NE(reason_with(true, false).find("over the ring dhb1"), std::string::npos);
-    EXPECT_NE(reason_with(false, false).find("Corosync lacks link 2"), std::string::npos);
+    EXPECT_TRUE(reason_with(true, false).contains("over the ring dhb1"));
+    EXPECT_TRUE(reason_with(false, false).contains("Corosync lacks link 2"));
 }
 
 TEST(one_judgement, status_check_nagios_and_verdict_agree_on_generated_facts) {
@@ -608,14 +608,14 @@ TEST(one_judgement, names_the_master_on_proxmox) {
 
 TEST(setup_check, finds_nothing_unsafe_in_a_good_cluster) {
     EXPECT_EQ(first_error(good_setup()), "");
-    EXPECT_NE(setup_check_text(check_setup(good_setup())).find("safe"), std::string::npos);
+    EXPECT_TRUE(setup_check_text(check_setup(good_setup())).contains("safe"));
 }
 
 TEST(setup_check, gives_advice_if_a_rule_for_the_paths_cannot_work) {
     auto input = good_setup();
     const auto has = [&](finding::severity how_bad, const char* words) {
         return std::ranges::any_of(check_setup(input), [&](const finding& each) {
-            return each.how_bad == how_bad && each.text.find(words) != std::string::npos;
+            return each.how_bad == how_bad && each.text.contains(words);
         });
     };
     EXPECT_FALSE(has(finding::severity::note, "avoid_faulty_network")) << "an old diskhbd";
@@ -636,7 +636,7 @@ TEST(setup_check, does_not_blame_the_firewall_for_a_ring_that_stands_back) {
     input.status->paths = {true, {given_up(2)}, {}};
     input.links = view{.peers = {gone}}.links();
     EXPECT_EQ(first_error(input), "the ring stands back from n2: a gap; repair the network");
-    EXPECT_EQ(setup_check_text(check_setup(input)).find("firewall"), std::string::npos);
+    EXPECT_FALSE(setup_check_text(check_setup(input)).contains("firewall"));
 }
 
 TEST(setup_check, reports_what_a_flooded_corosync_can_stall) {
@@ -645,67 +645,66 @@ TEST(setup_check, reports_what_a_flooded_corosync_can_stall) {
     input.status->rings.at(0).realtime = false;
     const auto text = setup_check_text(check_setup(input));
     EXPECT_EQ(first_error(input), "");
-    EXPECT_NE(text.find("loop device /dev/loop0"), std::string::npos);
-    EXPECT_NE(text.find("this ring does not"), std::string::npos);
+    EXPECT_TRUE(text.contains("loop device /dev/loop0"));
+    EXPECT_TRUE(text.contains("this ring does not"));
     for (const double ttl_ms : {500, 2000}) {
         input.status->rings.at(0).ttl_ms = ttl_ms;
-        EXPECT_EQ(setup_check_text(check_setup(input)).find("ttl_ms = 2000") != std::string::npos,
-                  ttl_ms < 2000);
+        EXPECT_EQ(setup_check_text(check_setup(input)).contains("ttl_ms = 2000"), ttl_ms < 2000);
     }
     input.conf.totem.token_ms = 3000;
-    EXPECT_NE(first_error(input).find("set totem.token to 5000"), std::string::npos);
+    EXPECT_TRUE(first_error(input).contains("set totem.token to 5000"));
     input.conf.items.push_back({"system.sched_rr", "no"});
-    EXPECT_EQ(setup_check_text(check_setup(input)).find("floods"), std::string::npos);
+    EXPECT_FALSE(setup_check_text(check_setup(input)).contains("floods"));
 }
 
 TEST(setup_check, reports_unsafe_settings) {
     auto input = good_setup();
     input.conf.links[1].priority = 20;
-    EXPECT_NE(first_error(input).find("uses the ring even while link 0"), std::string::npos);
+    EXPECT_TRUE(first_error(input).contains("uses the ring even while link 0"));
 
     input = good_setup();
     input.conf.totem.link_mode = "active";
-    EXPECT_NE(first_error(input).find("must be passive"), std::string::npos);
+    EXPECT_TRUE(first_error(input).contains("must be passive"));
 
     input = good_setup();
     input.read_only = {"/dev/sdx: read-only (the block device is set to read-only)"};
-    EXPECT_NE(first_error(input).find("/dev/sdx: read-only"), std::string::npos);
-    EXPECT_NE(first_error(input).find("map it read-write"), std::string::npos);
+    EXPECT_TRUE(first_error(input).contains("/dev/sdx: read-only"));
+    EXPECT_TRUE(first_error(input).contains("map it read-write"));
 
     input = good_setup();
     input.status->node_list = control::node_list_status();
     input.status->node_list->text = "node 4 was added: reload diskhbd";
-    EXPECT_NE(first_error(input).find("node 4 was added"), std::string::npos);
+    EXPECT_TRUE(first_error(input).contains("node 4 was added"));
 
     input = good_setup();
     input.gaps.all = {{health::gap_kind::unit_off, 0, "diskhbd"}};
-    EXPECT_NE(first_error(input).find("systemctl enable diskhbd"), std::string::npos);
+    EXPECT_TRUE(first_error(input).contains("systemctl enable diskhbd"));
 
     input = good_setup();
     input.status->rings[0].qdisc = "noqueue";
-    EXPECT_NE(first_error(input).find("noqueue"), std::string::npos);
+    EXPECT_TRUE(first_error(input).contains("noqueue"));
 
     input = good_setup();
     input.status = (view{.peers = {silent}}).status();
-    EXPECT_NE(first_error(input).find("not heard over the volume"), std::string::npos);
+    EXPECT_TRUE(first_error(input).contains("not heard over the volume"));
 
     input = good_setup();
     input.links->others[0].links[1].connected = false;
-    EXPECT_NE(first_error(input).find("no connection over the ring"), std::string::npos);
+    EXPECT_TRUE(first_error(input).contains("no connection over the ring"));
 
     input = good_setup();
     input.conf.items.push_back({"quorum.device.model", "disk", 1});
     input.gaps.all = {{health::gap_kind::unit_off, 0, "diskhb-quorumd"}};
-    EXPECT_NE(first_error(input).find("systemctl enable diskhb-quorumd"), std::string::npos);
+    EXPECT_TRUE(first_error(input).contains("systemctl enable diskhb-quorumd"));
 
     // Without diskhb-qdevice-shim, `pcs cluster start` does not start Pacemaker. Beside crmsh,
     // pcs may be unused.
     input.gaps = {};
     input.has_pcs = true;
-    EXPECT_NE(first_error(input).find("diskhb-qdevice-shim"), std::string::npos);
+    EXPECT_TRUE(first_error(input).contains("diskhb-qdevice-shim"));
     input.has_crmsh = true;
     EXPECT_EQ(first_error(input), "");
-    EXPECT_NE(setup_check_text(check_setup(input)).find("diskhb-qdevice-shim"), std::string::npos);
+    EXPECT_TRUE(setup_check_text(check_setup(input)).contains("diskhb-qdevice-shim"));
 }
 
 TEST(setup_check, compares_the_path_failover_time_with_the_link_timeout) {
@@ -740,7 +739,7 @@ TEST(setup_check, names_the_login_at_boot_only_for_iscsi) {
         input.paths = {{"/dev/x", 1, {volume::path_silence{}}}};
         input.paths[0].paths[0].transport = transport;
         return std::ranges::any_of(check_setup(input), [](const finding& each) {
-            return each.text.find("node.startup") != std::string::npos;
+            return each.text.contains("node.startup");
         });
     };
     EXPECT_TRUE(names_it("iSCSI"));
@@ -751,16 +750,15 @@ TEST(setup_check, lists_network_dependencies_besides_corosync) {
     const status::network_target path{"iSCSI", "192.0.2.9", answer::yes};
     auto input = good_setup();
     input.users.volumes = {{"/dev/x", {path, path}}};
-    EXPECT_NE(first_error(input).find(
-                  "/dev/x (iSCSI to 192.0.2.9) is reached only over Corosync's network"),
-              std::string::npos);
+    EXPECT_TRUE(first_error(input).contains(
+        "/dev/x (iSCSI to 192.0.2.9) is reached only over Corosync's network"));
     input.users.volumes[0].paths[1].on_cluster_network = answer::unknown;
     EXPECT_FALSE(is_safe(check_setup(input)));
     input.users.volumes[0].paths[1].on_cluster_network = answer::no;
     EXPECT_TRUE(is_safe(check_setup(input)));
 
     input.users.dlm_lockspaces = {"clvmd", "gfs"};
-    EXPECT_NE(first_error(input).find("lockspaces (clvmd, gfs)"), std::string::npos);
+    EXPECT_TRUE(first_error(input).contains("lockspaces (clvmd, gfs)"));
     input.users.dlm_uses_sctp = true;
     EXPECT_EQ(first_error(input), "");
 
@@ -768,8 +766,8 @@ TEST(setup_check, lists_network_dependencies_besides_corosync) {
     input.users.has_remote_nodes = true;
     EXPECT_EQ(first_error(input), "");
     const auto text = setup_check_text(check_setup(input));
-    EXPECT_NE(text.find("DRBD (drbd0)"), std::string::npos);
-    EXPECT_NE(text.find("Pacemaker Remote"), std::string::npos);
+    EXPECT_TRUE(text.contains("DRBD (drbd0)"));
+    EXPECT_TRUE(text.contains("Pacemaker Remote"));
 }
 
 TEST(setup_check, does_not_treat_unknown_as_safe) {
@@ -779,22 +777,20 @@ TEST(setup_check, does_not_treat_unknown_as_safe) {
     EXPECT_EQ(diagnostics.front().how_bad, finding::severity::unknown);
     EXPECT_FALSE(output_of(diagnostics).safe);
     EXPECT_EQ(output_of(diagnostics).unknown, 1U);
-    EXPECT_EQ(setup_check_text(diagnostics).find("safe:"), std::string::npos);
+    EXPECT_FALSE(setup_check_text(diagnostics).contains("safe:"));
 
     input = good_setup();
     input.status->rings[0].peers[0].state = "unseen";
-    EXPECT_NE(first_error(input).find("cannot check whether n2 is heard over the volume"),
-              std::string::npos);
+    EXPECT_TRUE(first_error(input).contains("cannot check whether n2 is heard over the volume"));
     input = good_setup();
     input.status->rings[0].write_latency_us_p50 = 0;
-    EXPECT_NE(first_error(input).find("the latency of its volume is not known yet"),
-              std::string::npos);
+    EXPECT_TRUE(first_error(input).contains("the latency of its volume is not known yet"));
 
     const view alone{.peers = {gone}};
     input = good_setup();
     input.status = alone.status();
     input.links = alone.links();
-    EXPECT_NE(first_error(input).find("n2 is not a member, and may be down"), std::string::npos);
+    EXPECT_TRUE(first_error(input).contains("n2 is not a member, and may be down"));
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ setup_check_facts running(unsigned token_ms) {
 std::string about_watchdog(const setup_check_facts& input) {
     std::string text;
     for (const auto& each : check_node(input).findings) {
-        if (each.text.find("watchdog") != std::string::npos) {
+        if (each.text.contains("watchdog")) {
             text += each.severity + ": " + each.text;
         }
     }

@@ -121,7 +121,7 @@ TEST_F(volume_place, limits_the_iops_of_a_cloud_disk) {
     const auto is_limited = [this](const std::string& path) {
         auto input = cli::plain_cluster(2);
         input.volumes.placements["/dev/q"] = place(path);
-        return setup::plan_for(input).new_config.find("max_iops = 500") != std::string::npos;
+        return setup::plan_for(input).new_config.contains("max_iops = 500");
     };
     add("nvme1n1", "device/model", "Amazon Elastic Block Store   ");
     add("sde", "device/model", "Virtual Disk    ");

@@ -16,8 +16,8 @@ std::vector<health::relay_interface> survey_relay(const cli::host_config& config
     std::set<std::string> of_rings;
     for (const cli::configured_ring& ring : config.rings) {
         rings |= 1U << ring.link;
-        volumes.insert(volumes.end(), ring.written.begin(), ring.written.end());
-        volumes.insert(volumes.end(), ring.received.begin(), ring.received.end());
+        volumes.append_range(ring.written);
+        volumes.append_range(ring.received);
         of_rings.insert({ring.interface, ringd::route_interface_of(ring.interface)});
     }
     const auto host = net::read_host_network(kernel, of_rings).value_or(net::host_network());

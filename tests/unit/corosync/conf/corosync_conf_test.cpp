@@ -162,15 +162,14 @@ TEST(corosync_conf, names_key_value_and_range_of_a_bad_number) {
     EXPECT_EQ(error_of("totem {\n interface {\n mcastport: 70000\n }\n}\n"),
               "c.conf:3: Value of key \"totem.interface.0.mcastport\" is expected to be integer "
               "in range (0..65535), but \"70000\" was given");
-    EXPECT_NE(error_of("totem {\n token: -1\n}\n").find("c.conf:2:"), std::string::npos);
-    EXPECT_NE(error_of("totem {\n token: \n}\n").find("c.conf:2:"), std::string::npos);
-    EXPECT_NE(error_of("totem {\n interface {\n linknumber: 8\n }\n}\n").find("c.conf:3:"),
-              std::string::npos);
+    EXPECT_TRUE(error_of("totem {\n token: -1\n}\n").contains("c.conf:2:"));
+    EXPECT_TRUE(error_of("totem {\n token: \n}\n").contains("c.conf:2:"));
+    EXPECT_TRUE(error_of("totem {\n interface {\n linknumber: 8\n }\n}\n").contains("c.conf:3:"));
 }
 
 TEST(corosync_conf, refuses_lines_that_corosync_would_truncate) {
-    EXPECT_NE(error_of("totem {\n  x: " + std::string(600, 'y') + "\n}\n").find("c.conf:2: Line"),
-              std::string::npos);
+    EXPECT_TRUE(
+        error_of("totem {\n  x: " + std::string(600, 'y') + "\n}\n").contains("c.conf:2: Line"));
     EXPECT_EQ(error_of(std::string("totem {\n  x: a\0b\n}\n", 18)),
               "c.conf:2: Zero byte in the line");
 }
@@ -180,8 +179,8 @@ TEST(corosync_conf, refuses_missing_or_duplicate_node_ids) {
               "c.conf:2: Knet requires an explicit nodeid for this node");
     EXPECT_EQ(error_of("nodelist {\n node {\n nodeid: 1\n }\n node {\n nodeid: 1\n }\n}\n"),
               "c.conf:5: Nodeid 1 appears twice");
-    EXPECT_NE(error_of("nodelist {\n node {\n nodeid: 65536\n }\n}\n").find("less than 65536"),
-              std::string::npos);
+    EXPECT_TRUE(
+        error_of("nodelist {\n node {\n nodeid: 65536\n }\n}\n").contains("less than 65536"));
 }
 
 TEST(corosync_conf, numbers_only_nodes_that_have_keys) {
@@ -206,7 +205,7 @@ TEST(corosync_conf, survives_any_truncation_of_a_good_file) {
 TEST(corosync_conf, reports_a_missing_file) {
     const auto error =
         test::config_error_of([] { read_corosync_conf("/nonexistent/corosync.conf"); });
-    EXPECT_NE(error.find("No such file"), std::string::npos);
+    EXPECT_TRUE(error.contains("No such file"));
 }
 
 TEST(local_node, is_found_by_host_name_then_without_domain) {

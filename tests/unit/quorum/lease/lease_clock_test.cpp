@@ -27,9 +27,7 @@ class lonely_holder : public testing::Test {
         ASSERT_TRUE(cluster_.votes(0));
         ASSERT_FALSE(cluster_.votes(1));
     }
-    bool has(lease_event event) const {
-        return std::count(cluster_.events().begin(), cluster_.events().end(), event) != 0;
-    }
+    bool has(lease_event event) const { return std::ranges::contains(cluster_.events(), event); }
     small_cluster cluster_{2};
 };
 class paused_holder : public lonely_holder, public testing::WithParamInterface<milliseconds> {};

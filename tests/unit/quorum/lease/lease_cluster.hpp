@@ -190,7 +190,7 @@ class small_cluster {
         const lease_actions& actions = each.decides->step(input, local_ns(index));
         each.kept = each.decides->kept();
         each.can_write = actions.can_write;
-        events_.insert(events_.end(), actions.events.begin(), actions.events.end());
+        events_.append_range(actions.events);
         if (!actions.writes.empty() || !actions.reads.empty()) {
             each.issued_ns = local_ns(index);
         }

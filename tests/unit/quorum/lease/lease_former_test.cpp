@@ -26,8 +26,7 @@ class lease_former : public testing::Test {
         EXPECT_TRUE(nodes_.kept(0).has_value());
     }
     bool has_gone_on() const {
-        return std::count(nodes_.events().begin(), nodes_.events().end(),
-                          lease_event::grant_continued) != 0;
+        return std::ranges::contains(nodes_.events(), lease_event::grant_continued);
     }
     // Kills the daemon, calls `meanwhile`, and restarts the daemon.
     template <class Function>

@@ -84,7 +84,7 @@ std::string on_one_line(const std::string& text) {
 void expect_figures(const std::string& figures, const std::string& name = "timeouts.md") {
     std::string wanted = on_one_line(figures);
     wanted.pop_back();
-    EXPECT_NE(on_one_line(page(name)).find(wanted), std::string::npos) << figures;
+    EXPECT_TRUE(on_one_line(page(name)).contains(wanted)) << figures;
 }
 
 TEST(timeouts_doc, has_a_row_for_every_time_with_its_default) {

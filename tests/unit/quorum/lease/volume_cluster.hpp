@@ -93,7 +93,7 @@ class volume_cluster : public testing::Test {
         for (memory_volume* const volume : volumes) {
             unsigned index = 0;
             const volume_mask in_use = each.logic ? each.logic->volumes_in_use() : 0;
-            while (each.volumes.count(index) != 0 && each.volumes[index] != volume &&
+            while (each.volumes.contains(index) && each.volumes[index] != volume &&
                    (!each.logic || has_volume(in_use | mask, index))) {
                 ++index;
             }
@@ -207,7 +207,7 @@ class volume_cluster : public testing::Test {
         const auto pending = std::exchange(each.pending, {});
         for (const auto& [index, is_write] : pending) {
             memory_volume& volume = *each.volumes.at(index);
-            const bool is_lost = volume.is_lost || cut_.count({slot, &volume}) != 0;
+            const bool is_lost = volume.is_lost || cut_.contains({slot, &volume});
             if (is_write) {
                 if (volume.tears) {
                     volume.table[slot].reset();
@@ -242,7 +242,7 @@ class volume_cluster : public testing::Test {
         for (const unsigned index : actions.reads) {
             each.pending[index] = false;
         }
-        each.events.insert(each.events.end(), actions.events.begin(), actions.events.end());
+        each.events.append_range(actions.events);
         each.must_end = each.must_end || actions.must_end;
     }
 
