@@ -8,7 +8,7 @@ namespace diskhb::corosync {
 error_code dispatcher::watch(int descriptor, dispatch_function dispatch, loss_handler on_lost) {
     release();
     error_code error;
-    descriptor_.assign(descriptor, error);
+    (void)descriptor_.assign(descriptor, error);
     if (error) {
         return error;
     }

@@ -41,7 +41,7 @@ bool is_yes(const std::string& value) {
 // Other ways to name a device count as no match, which errs on the safe side.
 bool names_device(const std::string& list, const std::string& interface) {
     std::vector<std::string> patterns;
-    boost::split(patterns, list, boost::is_any_of(",; "));
+    boost::split(patterns, list, [](char each) { return std::string_view(",; ").contains(each); });
     bool is_named = false;
     for (std::string& each : patterns) {
         const bool is_exception = each.starts_with("except:");

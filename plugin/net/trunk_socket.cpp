@@ -34,7 +34,7 @@ trunk_socket::trunk_socket(int nic_index)
          BPF_JUMP(BPF_JMP | BPF_JEQ, frame_socket::type, 0, 1), BPF_STMT(BPF_RET, call_bytes),
          BPF_STMT(BPF_RET, 0)}};
     const sockaddr_ll nic{AF_PACKET, htons(ETH_P_ALL), nic_index, 0, 0, 0, {}};
-    if (attach_filter(fd_.get(), code) &&
+    if (fd_.get() >= 0 && attach_filter(fd_.get(), code) &&
         set_socket_option(fd_.get(), SOL_PACKET, PACKET_IGNORE_OUTGOING, 1)) {
         (void)bind(fd_.get(), reinterpret_cast<const sockaddr*>(&nic), sizeof nic);
     }

@@ -129,7 +129,7 @@ void check(input block, block_kind kind) {
 void test(input bytes) {
     for (const auto kind : kinds) {
         if (format::peek_version(bytes, kind) != 0) {
-            with_and_without_repair(bytes, std::span<const char, 8>(text_of(bytes).data(), 8),
+            with_and_without_repair(bytes, std::span(text_of(bytes)).first<8>(),
                                     [&](input block) { check(block, kind); });
         }
     }

@@ -122,4 +122,5 @@ int run(const std::vector<std::string>& words) {
 }  // namespace
 }  // namespace diskhb::fuzz
 
+// NOLINTNEXTLINE(bugprone-exception-escape): an exception ends the test as a failure
 int main(int argc, char** argv) { return diskhb::fuzz::run({argv + 1, argv + argc}); }

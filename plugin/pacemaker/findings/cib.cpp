@@ -81,7 +81,8 @@ std::vector<std::string> fence_agents_in(const std::string& cib) {
 bool has_fencing(const std::string& cib) {
     const auto watchdog = fencing_property(xml_node(cib), "watchdog-timeout", true);
     return property_against_stonith(cib).empty() &&
-           (!fence_agents_in(cib).empty() || std::atoi(watchdog.second.c_str()) != 0);
+           (!fence_agents_in(cib).empty() ||
+            std::strtol(watchdog.second.c_str(), nullptr, 10) != 0);
 }
 
 bool may_run_without_quorum(const std::string& cib) {

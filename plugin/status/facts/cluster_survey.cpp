@@ -59,7 +59,7 @@ void ask_others(health::cluster_picture& picture, const cli::host_config& config
         picture.notes = std::move(told.notes);
         picture.dlm.merge(told.dlm);
         picture.records = std::move(told.records);
-    } catch (const setup_error&) {
+    } catch (const setup_error&) {  // NOLINT(bugprone-empty-catch)
         // What the others know stays unknown.
     }
 }

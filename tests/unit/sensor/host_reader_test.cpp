@@ -20,7 +20,7 @@ namespace {
 using namespace std::chrono_literals;
 
 void batch(const std::string& program, const std::string& lines) {
-    // NOLINTNEXTLINE(cert-env33-c): the command is fixed
+    // NOLINTNEXTLINE(bugprone-command-processor): the command is fixed
     FILE* const input = popen(("PATH=$PATH:/usr/sbin " + program + " -batch -").c_str(), "w");
     ASSERT_NE(input, nullptr);
     EXPECT_GE(std::fputs(lines.c_str(), input), 0);
