@@ -105,12 +105,17 @@ class Record:
         self._write(kind="breach", name=name, sources=self._tested(), text=text, bars=[self.piece["sources"], sources()])
 
     def begin(self, trusts_earlier: bool, is_mended: bool) -> None:
-        """The seed stays as long as the record, so that a mend meets the variant that has failed."""
-        now = sources()
+        """The seed stays as long as the record, so that a mend meets the variant that has failed. A new record
+        takes over the breaches, so that their sources stay barred."""
+        now, former = sources(), []
         if self.is_complete() and now != self.piece["sources"]:
+            former = self.breaches()
             self.path.replace(self.path.with_name(f"{self.path.name}.{self.piece['sources'].split()[0]}"))
             self.__init__(self.path)
         self._write(kind="piece", name="", sources=now, seed=self.piece.get("seed", new_seed()), trusts_earlier=trusts_earlier)
+        for each in former:
+            self._write(**{key: each[key] for key in ("kind", "name", "sources", "text", "bars")})
+            self.add("mended", each["name"])
         for each in self.breaches():
             if is_mended and not each["is_mended"] and not self._is_barred_by(each):
                 self.add("mended", each["name"])
@@ -168,6 +173,8 @@ class Record:
             if kind == "passed" and failures:
                 count["flaky"] += 1
                 lines.append(f"FLAKY: {name}, {len(failures)} of {len(failures) + 1} attempts failed{failures[-1]['text']}")
+            if kind == "skipped" and failures:
+                lines.append(f"FAILED BEFORE IT WAS SKIPPED: {name}{failures[-1]['text']}")
             if kind in ("skipped", "failed") or kind == "passed" and last["text"]:
                 word = "PARTLY SKIPPED" if kind == "passed" else kind.upper()
                 lines.append(f"{word}: {name}" + f", with {last['sources']}" * (last["sources"] != now) + last["text"])

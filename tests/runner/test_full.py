@@ -180,6 +180,24 @@ class Pieces(unittest.TestCase):
         self.expect(99, [], "--mended")
         self.assert_summary_has("BREACH OF THE LAW: stage libFuzzer")
 
+    def test_they_stay_barred_in_a_later_record(self):
+        self.expect(99, ["long"], "--label", "soak", long=BREACH + "; exit 99")
+        self.write("source", "second")
+        self.expect(0, ALL, "--mended")
+        self.write("source", "third")
+        self.expect(0, ["long"], "--label", "soak")
+        self.write("source", "first")
+        self.expect(99, [], "--mended")
+
+    def test_a_breach_counts_after_an_unfinished_line(self):
+        announces = """printf 'waiting'; PYTHONPATH=../tests/lab/lib python3 -B -c 'import law; exit(law.announce("two votes"))'"""
+        self.expect(99, ["long"], "--label", "soak", long=announces)
+
+    def test_a_skip_hides_no_failure(self):
+        self.expect(1, ["long"], "--label", "soak", long="exit 1")
+        self.expect(0, ["long"], "--label", "soak", long="exit 77")
+        self.assert_summary_has("FAILED BEFORE IT WAS SKIPPED: release/long")
+
     def test_a_breach_survives_a_kill_before_its_test_has_ended(self):
         self.interrupt(signal.SIGKILL, lambda: self.entries()[-1]["kind"] == "breach", one=f"{BREACH}; {HANGS}")
         self.expect(99, [])

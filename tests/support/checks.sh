@@ -49,7 +49,7 @@ check() {
         uniq "$folder/output" | tail -n 20 | sed 's/^/        | /'
     fi
     if [ -e "$folder/breach" ]; then
-        echo "BREACH OF THE LAW: $(<"$folder/breach")" # as in tests/lab/lib/law.py
+        printf '\nBREACH OF THE LAW: %s\n' "$(<"$folder/breach")" # as in tests/lab/lib/law.py
         exit 99
     fi
 }

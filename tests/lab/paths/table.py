@@ -155,7 +155,7 @@ def print_verdicts(verdicts, seconds):
 
 def exit_code(verdicts):
     if breaches := [each["breach"] for each in verdicts if each["breach"]]:
-        print(law.MARK + "; ".join(breaches), file=sys.stderr)
+        law.announce("; ".join(breaches), sys.stderr)
         return law.EXIT_CODE
     return int(any(each["misses"] for each in verdicts))
 

@@ -93,8 +93,7 @@ class Report:
 
 def exit_code(lines):
     if breached := [line.situation.name for line in lines if line.breaches()]:
-        print(f"{law.MARK}worse than the control: {', '.join(breached[:50])}", file=sys.stderr)
-        return law.EXIT_CODE
+        return law.announce(f"worse than the control: {', '.join(breached[:50])}", sys.stderr)
     if any(line.failure or line.wrongs() for line in lines):
         return 1
     if near := [line.situation.name for line in lines if line.findings]:

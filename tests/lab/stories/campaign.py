@@ -171,6 +171,6 @@ def run(stories, arguments):
             print_summary(total)
     breaches = [each["text"] for outcome in total["scenarios"] for each in unexplained(outcome["violations"]) if is_breach(each)]
     if breaches:
-        say(law.MARK + breaches[0])
+        say(f"\n{law.MARK}{breaches[0]}")
         return law.EXIT_CODE
     return int(not {VIOLATED, OVERLOADED, BROKEN}.isdisjoint(total["verdicts"]))
