@@ -356,9 +356,11 @@ partition_map path_policy::judge_split(const moment& at, const view_map& running
         return map_of(at.rules, views, at.input.votes, decision_.blamed, at.input.proxmox);
     };
     const tie_rank former = std::exchange(partitions_, map_for(running)).rank;
-    // A port that flaps looks sound while it is up.
+    // The rank stays while the ring is shut. A port that flaps looks sound while it is up, and a
+    // node without network still bids on the disk while its diskhbd is away.
     const bool is_shut = std::ranges::any_of(states_, [&](const auto& each) {
-        return running.contains(each.first) && each.second.gate.state() >= gate_state::held;
+        return (running.contains(each.first) || !each.second.has_network) &&
+               each.second.gate.state() >= gate_state::held;
     });
     if (is_shut && partitions_.rank <= tie_rank::unranked && former > tie_rank::unranked) {
         partitions_.rank = former;

@@ -545,6 +545,39 @@ TEST(quorum_disk, votes_for_the_better_half_from_before_the_close) {
     }
 }
 
+// Its diskhb-quorumd still bids, and the split may come just then.
+TEST(quorum_disk, votes_for_the_better_half_while_the_other_restarts_diskhbd) {
+    for (const auto away : {500ms, 1500ms, 20'000ms}) {
+        closing_world world(2, {shared});
+        world.use_arbiter(quorum_arbiter::disk);
+        world.lans[0].nics[1] = cable;
+        world.run(5s);
+        const auto takes_over_for = [&](milliseconds duration) {
+            for (const auto end = world.now() + duration; world.now() < end;) {
+                world.run(paths::path_policy::step_interval);
+                ASSERT_TRUE(world.decision(2).view->takes_over) << away << ", at " << world.now();
+            }
+        };
+        world.ring.set_all_of(1, 2, false);
+        takes_over_for(away);
+        world.restart(1);
+        world.ring.set_all_of(1, 2, true);
+        takes_over_for(10s);
+    }
+}
+
+TEST(quorum_disk, decides_as_configured_when_the_network_returns_without_diskhbd) {
+    closing_world world(2, {shared});
+    world.use_arbiter(quorum_arbiter::disk);
+    world.lans[0].nics[1] = cable;
+    world.run(5s);
+    world.ring.set_all_of(1, 2, false);
+    world.run(5s);
+    world.lans[0].nics[1] = none;
+    world.run(5s);
+    EXPECT_FALSE(world.decision(2).view->takes_over);
+}
+
 TEST(quorum_disk, leaves_halves_joined_that_cannot_be_ranked) {
     closing_world world(2, {bare});
     world.use_arbiter(quorum_arbiter::disk);
