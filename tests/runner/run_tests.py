@@ -67,7 +67,8 @@ class Result:
 def command_of(test, seed):
     """The shell command that repeats a test of CTest's list, from the root of the checkout."""
     properties = {each["name"]: each["value"] for each in test.get("properties", [])}
-    settings = [f"{name}={value}" for name, value in os.environ.items() if INHERITED.fullmatch(name)]
+    settings = [f"{name}={value}" for name, value in os.environ.items()
+                if INHERITED.fullmatch(name) and (name != "DISKHB_CHANGED" or test["name"].startswith("style."))]
     settings = dict(each.split("=", 1) for each in settings + properties.get("ENVIRONMENT", []) if each not in USUAL_SETTINGS)
     words = test["command"]
     if words[0] == f"{ROOT}/tests/support/if-possible" and "namespaces" not in settings.get("DISKHB_NEEDS", "").split():
