@@ -73,8 +73,8 @@ packet_log::outcome packet_log::read(const std::function<void(const logged_packe
         next_place_ += left;
     }
     void* const batch = &kept_[next_place_ % kept_bytes];
-    // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): without a group, it fails as it
-    // should
+    // Without a group, it fails as it should.
+    // NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions)
     const ssize_t size = recv(fd(), batch, batch_bytes_most, MSG_DONTWAIT);
     if (size < 0) {
         return errno == ENOBUFS ? outcome::overflow : outcome::empty;
