@@ -47,13 +47,12 @@ function(name_test variable script)
     string(JOIN . name ${name} ${variant})
     set(${variable} ${name} PARENT_SCOPE)
 endfunction()
-# add_cases(PROGRAM LABELS [SUFFIX TEXT] [PROPERTY VALUE]...): each case of a GoogleTest program becomes a test.
+# add_cases(PROGRAM LABELS [PROPERTY VALUE]...): each case of a GoogleTest program becomes a test.
 function(add_cases program labels)
-    cmake_parse_arguments(the "" SUFFIX "" ${ARGN})
-    string(JOIN "\" \"" properties LABELS "${labels}" ${DISKHB_COMPUTES} ${the_UNPARSED_ARGUMENTS})
+    string(JOIN "\" \"" properties LABELS "${labels}" ${DISKHB_COMPUTES} ${ARGN})
     set(script ${CMAKE_CURRENT_BINARY_DIR}/${program}_cases.cmake)
     file(GENERATE OUTPUT ${script} CONTENT "execute_process(COMMAND [=[${PROJECT_SOURCE_DIR}/tests/support/list-cases]=]
-    [=[$<TARGET_FILE:${program}>]=] [=[${the_SUFFIX}]=] [=[\"${properties}\"]=] OUTPUT_VARIABLE cases COMMAND_ERROR_IS_FATAL ANY)
+    [=[$<TARGET_FILE:${program}>]=] [=[\"${properties}\"]=] OUTPUT_VARIABLE cases COMMAND_ERROR_IS_FATAL ANY)
 cmake_language(EVAL CODE \"\${cases}\")\n")
     set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${script})
 endfunction()

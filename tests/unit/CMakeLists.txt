@@ -142,15 +142,6 @@ else()
     add_cases(single_threaded_tests unit ${properties})
 endif()
 
-# The engine's part of unit_tests, for which ThreadSanitizer needs half of the build.
-if(DISKHB_SANITIZE MATCHES "thread")
-    add_executable(engine_tests ${threaded_engine})
-    target_link_libraries(engine_tests PRIVATE diskhb_test_support diskhb_volume GTest::gmock GTest::gtest_main)
-    use_headers(diskhb_test_headers engine_tests)
-    target_compile_options(engine_tests PRIVATE -Og)
-    add_cases(engine_tests engine SUFFIX .engine_tests ${properties})
-endif()
-
 # A separate program, since a process that has read a key can no longer be traced or dumped.
 add_executable(seal_tests device/key_file_test.cpp engine/node_seal_test.cpp
     engine/receiver_seal_test.cpp format/seal_test.cpp log/peer_reader_seal_test.cpp
