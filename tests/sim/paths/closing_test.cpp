@@ -574,7 +574,11 @@ TEST(quorum_disk, decides_as_configured_when_the_network_returns_without_diskhbd
     world.ring.set_all_of(1, 2, false);
     world.run(5s);
     world.lans[0].nics[1] = none;
-    world.run(5s);
+    for (int step = 0; step < 50; ++step) {
+        world.run(paths::path_policy::step_interval);
+        const auto& view = *world.decision(2).view;
+        ASSERT_NE(view.takes_over, view.find(1)->has_network) << step;
+    }
     EXPECT_FALSE(world.decision(2).view->takes_over);
 }
 
