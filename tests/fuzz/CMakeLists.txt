@@ -97,7 +97,7 @@ add_fuzz_targets(packet_parsers EDITS 200000
         plugin/sensor/peer_probe.cpp plugin/traffic/peers/floating_claims.cpp plugin/traffic/peer_table.cpp
         plugin/sensor/probe_datagram.cpp plugin/traffic/peers/subnet_list.cpp
         plugin/traffic/route_table.cpp plugin/net/neighbour_packet.cpp plugin/net/offload.cpp
-        plugin/traffic/relay/relay_message.cpp)
+        plugin/traffic/relay/relay_message.cpp plugin/notes/network_view.cpp)
 
 add_fuzz_targets(group_parsers EDITS 100000
     TARGETS group_message quorum_word
@@ -108,7 +108,8 @@ add_fuzz_targets(group_parsers EDITS 100000
 add_fuzz_targets(json_parsers EDITS 30000 DICTIONARY json.dict
     TARGETS watch_note team_message route_message copy_message control_request quorum_request
     SOURCES json_fuzz.cpp
-    PARSERS diskhb/control/control_request.cpp plugin/daemon/control_reply.cpp plugin/command/daemon_status.cpp
+    PARSERS diskhb/control/json_text.cpp
+        diskhb/control/control_request.cpp plugin/daemon/control_reply.cpp plugin/command/daemon_status.cpp
         plugin/quorum/quorum_status.cpp plugin/sites/copy_message.cpp plugin/traffic/routes/route_message.cpp)
 
 add_fuzz_targets(replay_parsers EDITS 30000
