@@ -74,7 +74,7 @@ def move(lab, report, new):
 def maintain(lab, report, pacemaker, volume):
     def alarms():
         return ([re.findall(r".*ring-lost.*", node.log_text(WATCH_LOG)) for node in lab.nodes],
-                [re.findall(r"Result of (?:start|stop) operation|Result of monitor operation .*: (?!ok).*"
+                [re.findall(r"Result of (?:start|stop) operation|Result of monitor operation .*: (?!ok|OK).*"
                             r"|Setting diskhb-(?:storage|spare|quorum-ready)\b.* -> 0", node.log_text(LOG))
                  for node in lab.nodes])
     wait_attributes(pacemaker, {"verdict": "ok", "spare": "1", "quorum-ready": "1"})

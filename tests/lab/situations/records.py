@@ -25,9 +25,10 @@ def agent_errors(text):
 
 
 def failed_actions(text):
+    """Pacemaker 3 writes "OK" and "Not running", and Pacemaker 2 the same in lower case."""
     results = re.findall(rf"Result of (\S+) operation for ({OURS}\S*) on (\S+): (.*?)(?: \|.*)?$", text, re.MULTILINE)
     return [f"{action} of {resource} on {node}: {result}" for action, resource, node, result in results
-            if not re.match(r"ok\b|Cancelled", result) and not (action == "probe" and result.startswith("not running"))]
+            if not re.match(r"ok\b|cancelled", result.lower()) and not (action == "probe" and result.lower().startswith("not running"))]
 
 
 def interruptions(text):

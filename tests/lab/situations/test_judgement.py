@@ -322,6 +322,8 @@ class Logs(unittest.TestCase):
     def test_each_result_of_ours_but_the_expected_one_counts(self):
         for action, resource, result, count in (("monitor", "diskhb-ring", "OCF_DEGRADED (the network is lost)", 1), ("stop", "diskhb-quorum", "Timed Out after 20s", 1),
                                                 ("monitor", "diskhb-ring", "not running", 1), ("probe", "diskhb-ring", "not running", 0),
+                                                ("monitor", "diskhb-ring", "Not running", 1), ("probe", "diskhb-ring", "Not running", 0),
+                                                ("stop", "diskhb-ring", "OK", 0), ("stop", "diskhb-ring", "Error occurred", 1),
                                                 ("monitor", "diskhb-ring", "Cancelled", 0), ("start", "diskhb-ring", "ok", 0), ("start", "web-ip", "error", 0)):
             self.assertEqual(len(records.failed_actions(f"notice: Result of {action} operation for {resource} on n1: {result} | call=51\n")), count, result)
 
