@@ -75,12 +75,16 @@ void add_drop_ins(const std::string& folder, std::map<std::string, std::string>&
 }
 
 // A section for devices outranks [main], and a later file an earlier one.
-bool ignores_carrier(const std::string& interface, const std::string& root) {
+std::optional<address_remover> remover_by_network_manager(const std::string& interface,
+                                                          const std::string& root) {
     std::vector<std::string> files;
     for (const char* const place : {"/usr/lib", "/run", "/etc"}) {
         const auto folder = root + place + "/NetworkManager";
         std::map<std::string, std::string> drop_ins;
         add_drop_ins(folder + "/conf.d", drop_ins);
+        std::erase_if(drop_ins, [&](const auto& each) {
+            return folder + "/conf.d/" + each.first == root + network_manager_drop_in;
+        });
         files.push_back(public_content(folder + "/NetworkManager.conf"));
         for (const auto& [name, text] : drop_ins) {
             files.push_back(text);
@@ -102,7 +106,10 @@ bool ignores_carrier(const std::string& interface, const std::string& root) {
             }
         }
     }
-    return by_device.value_or(by_main);
+    if (by_device.value_or(by_main)) {
+        return std::nullopt;
+    }
+    return address_remover{manager_kind::network_manager, by_device.has_value()};
 }
 
 bool ignores_carrier_loss(const std::filesystem::path& file, const std::string& root) {
@@ -121,23 +128,28 @@ bool ignores_carrier_loss(const std::filesystem::path& file, const std::string& 
                                  : is_yes(given->second) || given->second.starts_with("infinit");
 }
 
+key_values state_of(const link_info& link, const std::string& folder, const char* section) {
+    return sections_in(content_of(folder + std::to_string(link.index)))[section];
+}
+
 }  // namespace
 
+std::string network_file_of(const link_info& link, const std::string& root) {
+    return state_of(link, root + "/run/systemd/netif/links/", "")["NETWORK_FILE"];
+}
+
 std::optional<address_remover> address_remover_of(const link_info& link, const std::string& root) {
-    const auto state_in = [&](const char* folder, const char* section) {
-        return sections_in(content_of(root + folder + std::to_string(link.index)))[section];
-    };
-    const std::filesystem::path file = state_in("/run/systemd/netif/links/", "")["NETWORK_FILE"];
-    if (!file.empty() && !ignores_carrier_loss(file, root)) {
-        return address_remover{manager_kind::networkd, file.filename()};
+    if (const auto file = network_file_of(link, root);
+        !file.empty() && !ignores_carrier_loss(file, root)) {
+        return address_remover{manager_kind::networkd};
     }
     // It ignores the carrier of these by default.
     const bool has_ports = link.kind == "bridge" || link.kind == "bond" || link.kind == "team";
-    if (!has_ports && is_yes(state_in("/run/NetworkManager/devices/", "[device]")["managed"]) &&
-        !ignores_carrier(link.name, root)) {
-        return address_remover();
+    if (has_ports ||
+        !is_yes(state_of(link, root + "/run/NetworkManager/devices/", "[device]")["managed"])) {
+        return std::nullopt;
     }
-    return std::nullopt;
+    return remover_by_network_manager(link.name, root);
 }
 
 }  // namespace diskhb::net

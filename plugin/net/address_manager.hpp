@@ -10,15 +10,22 @@
 
 namespace diskhb::net {
 
+// diskhb-attributes holds it. Nothing here counts it, since only that unit knows whether it is in
+// force.
+inline constexpr const char* network_manager_drop_in = "/run/NetworkManager/conf.d/99-diskhb.conf";
+
 enum class manager_kind { network_manager, networkd };
 
 struct address_remover {
     manager_kind kind = manager_kind::network_manager;
-    std::string network_file;  // of systemd-networkd, without its folder
+    bool is_told_so = false;  // the owner has given NetworkManager ignore-carrier=no there
 };
 
 // Unset if the addresses stay. Only tests give a `root`.
 std::optional<address_remover> address_remover_of(const link_info& link,
                                                   const std::string& root = "");
+
+// The .network file that systemd-networkd applies to the link, with its folder; or empty.
+std::string network_file_of(const link_info& link, const std::string& root = "");
 
 }  // namespace diskhb::net

@@ -165,8 +165,16 @@ std::optional<host_network> read_host_network(netlink& kernel,
         const auto is_in_use = [&](const interface_address& own) {
             return own.interface_index == each.index && own.address.is_routable_unicast();
         };
-        if (std::ranges::any_of(host.addresses, is_in_use) && address_remover_of(each)) {
+        if (!std::ranges::any_of(host.addresses, is_in_use)) {
+            continue;
+        }
+        if (host.has_lease(each.index)) {
             host.losing_addresses.insert(each.index);
+        } else if (const auto remover = address_remover_of(each)) {
+            host.losing_addresses.insert(each.index);
+            if (remover->kind == manager_kind::network_manager && !remover->is_told_so) {
+                host.keepable.insert(each.index);
+            }
         }
     }
     host.gateways = routes.all();

@@ -600,10 +600,14 @@ int netlink::read_addresses(std::vector<interface_address>& found) {
             address = attributes.address(IFA_ADDRESS);
         }
         if (address) {
-            found.push_back(
-                {static_cast<int>(fixed.ifa_index), "", *address, fixed.ifa_prefixlen,
-                 fixed.ifa_family == AF_INET6 && (fixed.ifa_flags & IFA_F_PERMANENT) == 0,
-                 (fixed.ifa_flags & IFA_F_TENTATIVE) != 0});
+            const bool expires = (fixed.ifa_flags & IFA_F_PERMANENT) == 0;
+            const bool is_v6 = fixed.ifa_family == AF_INET6;
+            // DHCPv6 leases single addresses, and router advertisements give prefixes.
+            const bool is_leased =
+                expires && (!is_v6 || fixed.ifa_prefixlen == address->host_prefix_bits());
+            found.push_back({static_cast<int>(fixed.ifa_index), "", *address, fixed.ifa_prefixlen,
+                             is_v6 && expires, (fixed.ifa_flags & IFA_F_TENTATIVE) != 0,
+                             is_leased});
         }
     };
     return dump(message.header(), add);

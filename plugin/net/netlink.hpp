@@ -104,6 +104,7 @@ struct interface_address {
     std::uint8_t prefix_bits = 0;
     bool is_dynamic = false;    // IPv6 has chosen it by itself, so it is no virtual IP
     bool is_tentative = false;  // it has not passed IPv6's check for duplicates
+    bool is_leased = false;     // by DHCP, so it can end with the carrier, or during an outage
 };
 
 struct qdisc_info {

@@ -98,6 +98,7 @@ class network_finder {
         add_hosts(network);
         network.has_storage = host_.to_storage.contains(link.index);
         network.loses_addresses = host_.losing_addresses.contains(link.index);
+        network.can_keep_addresses = host_.keepable.contains(link.index);
         network.has_guests = has_guest(link);
         // The guests of a bridge within the host get their clients by another network.
         const bool is_within = link.kind == "bridge" && !leads_outside(link) &&
@@ -242,6 +243,12 @@ class network_finder {
 };
 
 }  // namespace
+
+bool host_network::has_lease(int index) const {
+    return std::ranges::any_of(addresses, [&](const interface_address& each) {
+        return each.interface_index == index && each.is_leased;
+    });
+}
 
 bool host_network::is_local(int index, const mac_address& mac) const {
     const auto outward = stack_of(index);

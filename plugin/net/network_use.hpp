@@ -17,8 +17,10 @@ struct host_network : host_ports {
     std::set<int> with_more_routes{};  // interfaces of which `gateways` has only the widest routes
     std::set<int> to_storage{};        // interfaces
     std::set<int> with_virtual_functions{};
-    std::set<int> losing_addresses{};  // their manager removes them with the carrier
+    std::set<int> losing_addresses{};  // their manager or their lease can end them with the carrier
+    std::set<int> keepable{};          // among those: a drop-in for NetworkManager would help
 
+    bool has_lease(int index) const;
     // Whether it belongs to this host or to one of its guests, as seen from the interface.
     bool is_local(int index, const mac_address& mac) const;
     // The same, or to a host that has one of these addresses.
@@ -50,6 +52,7 @@ struct attached_network {
     std::set<ip_address> tentative{};  // among `addresses`
     bool has_storage = false;          // the host uses storage by it, such as NFS or Ceph
     bool loses_addresses = false;      // with its carrier
+    bool can_keep_addresses = false;   // by a drop-in for NetworkManager
 };
 
 // This node's address on each link of Corosync that is no ring.

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 target_sources(diskhb_pacemaker PRIVATE cib/pacemaker_agents.cpp cib/pacemaker_fencing.cpp
+    cib/pacemaker_guards.cpp
     cib/pacemaker_nodes.cpp cib/pacemaker_resources.cpp cib/xml.cpp
     policy/action_episodes.cpp policy/agent_values.cpp policy/attribute_policy.cpp policy/outage_cleanup.cpp
     policy/stop_episodes.cpp)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 target_sources(diskhb_paths PRIVATE flow_watch.cpp forecast_report.cpp link_muter.cpp loss_proof.cpp loss_report.cpp
-    manager_watch.cpp path_core.cpp path_report.cpp path_service.cpp services_report.cpp episode/episode_finder.cpp
+    manager_watch.cpp outlook.cpp path_core.cpp path_report.cpp path_service.cpp services_report.cpp episode/episode_finder.cpp
     episode/episode_journal.cpp episode/episode_list.cpp episode/episode_service.cpp episode/nic_signs.cpp
     episode/node_signs.cpp episode/pair_signs.cpp episode/repair_proof.cpp episode/ring_sights.cpp
     episode/scene.cpp episode/sign.cpp

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "plugin/paths/outlook.hpp"
 #include "plugin/paths/policy/forecast.hpp"
 #include "plugin/sensor/client_evidence.hpp"
 
@@ -30,7 +31,7 @@ const char* why(foreseen_fault fault, foreseen_outcome outcome) {
             return "Corosync has another way";
         case foreseen_outcome::unserved:
             return fault == foreseen_fault::switches
-                       ? "a network manager removes addresses; see diskhb check -v on each node"
+                       ? "a lost carrier ends services; see diskhb check -v on each node"
                        : "clients may lose that node";
         case foreseen_outcome::no_proof:
             break;
@@ -95,7 +96,12 @@ std::vector<control::forecast_row> forecast_of(const config::path_rules& setting
     }
     const auto add = [&](std::string fault, const foreseen_case& what) {
         const auto outcome = foresee(what, settings, *views, now.input.votes, now.input.proxmox);
-        rows.push_back({std::move(fault), moves_nothing(outcome), why(what.fault, outcome)});
+        // Without the relay, a node without a carrier serves no client anyway.
+        const bool is_by_agent = outcome == foreseen_outcome::unserved &&
+                                 now.carrier.may_be_watched() &&
+                                 (what.fault == foreseen_fault::switches || what.has_relay);
+        rows.push_back({std::move(fault), moves_nothing(outcome),
+                        is_by_agent ? watcher_text(now.carrier) : why(what.fault, outcome)});
     };
     add("the switches reboot", {foreseen_fault::switches});
     for (const auto& [name, networks] : parts_of(own)) {

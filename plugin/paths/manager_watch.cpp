@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/paths/manager_watch.hpp"
 
+#include <boost/describe/enum_to_string.hpp>
 #include <filesystem>
 #include <thread>
 
@@ -10,6 +11,7 @@
 #include "plugin/corosync/conf/corosync_conf.hpp"
 #include "plugin/daemon/control_reply.hpp"
 #include "plugin/host/file.hpp"
+#include "plugin/host/name_mark.hpp"
 
 namespace diskhb::paths {
 namespace {
@@ -36,6 +38,18 @@ bool is_pacemaker_listening() {
            content_of("/proc/self/net/unix").contains("pacemakerd");
 }
 
+// The other nodes know the same agents, so the unit beside a new Pacemaker may take its time.
+carrier_facts read_carrier_facts(std::chrono::steady_clock::time_point& known_at) {
+    constexpr std::chrono::minutes patience{1};
+    const auto now = std::chrono::steady_clock::now();
+    const auto watchers = host::names_in_mark(carrier_watchers_mark);
+    if (watchers || !is_pacemaker_listening()) {
+        known_at = now;
+    }
+    return {host::names_in_mark(kept_addresses_mark).value_or(std::set<std::string>()),
+            watchers.value_or(std::set<std::string>()), now - known_at >= patience};
+}
+
 }  // namespace
 
 void manager_watch::start() {
@@ -44,6 +58,7 @@ void manager_watch::start() {
     state_->has_manager = is_marked || is_pacemaker_listening();
     std::thread([shared = std::weak_ptr(state_), has_mark = is_marked]() mutable {
         name_this_thread("dhb-manager");
+        auto known_at = clock::now();
         while (const auto state = shared.lock()) {
             state->proxmox = state_of_proxmox().value_or(state->proxmox);
             state->has_manager = state->has_manager ||
@@ -51,6 +66,10 @@ void manager_watch::start() {
                                  is_pacemaker_listening();
             std::error_code unread;
             state->needs_quorum = std::filesystem::exists(needs_quorum_mark, unread);
+            auto carrier = read_carrier_facts(known_at);
+            std::unique_lock lock(state->mutex);
+            state->carrier = std::move(carrier);
+            lock.unlock();
             if (state->has_manager && !has_mark) {
                 has_mark =
                     cli::write_record(manager_mark, "A cluster manager has run here.").empty();
@@ -58,6 +77,11 @@ void manager_watch::start() {
             std::this_thread::sleep_for(std::chrono::seconds(1));
         }
     }).detach();
+}
+
+carrier_facts manager_watch::carrier() const {
+    const std::lock_guard lock(state_->mutex);
+    return state_->carrier;
 }
 
 void manager_watch::publish(const network_outlook& outlook) {
@@ -73,8 +97,15 @@ std::string manager_watch::answer() const {
     if (!outlook) {
         return daemon::error_reply("the network has not been judged yet; ask again", exit_failed);
     }
-    return control::json_text(control::json{
-        {"ok", true}, {"cut_off", outlook->is_cut_off}, {"nodes_on_ring", outlook->nodes_on_ring}});
+    control::json reply{{"ok", true},
+                        {"cut_off", outlook->is_cut_off},
+                        {"phase", boost::describe::enum_to_string(outlook->phase, "")}};
+    if (const auto& keepable = outlook->keepable) {
+        reply["keepable"] = {{"with_carrier", keepable->with_carrier},
+                             {"without_carrier", keepable->without_carrier},
+                             {"nodes", keepable->nodes}};
+    }
+    return control::json_text(reply);
 }
 
 }  // namespace diskhb::paths

@@ -25,6 +25,7 @@ class manager_watch {
     bool may_ignore_quorum() const noexcept {
         return has_manager() && proxmox() == config::proxmox_state::none && !state_->needs_quorum;
     }
+    carrier_facts carrier() const;
     // For each step of the choice.
     void publish(const network_outlook& outlook);
     // Returns the reply to a request with the verb `services`.
@@ -39,6 +40,8 @@ class manager_watch {
         std::atomic<config::proxmox_state> proxmox = config::proxmox_state::none;
         std::atomic<bool> has_manager = false;
         std::atomic<bool> needs_quorum = false;
+        std::mutex mutex;  // guards the next one
+        carrier_facts carrier;
     };
 
     std::shared_ptr<files> state_ = std::make_shared<files>();

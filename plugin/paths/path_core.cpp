@@ -3,10 +3,11 @@
 
 #include <algorithm>
 #include <climits>
+#include <ranges>
 #include <utility>
 
 #include "plugin/paths/cluster_doubt.hpp"
-#include "plugin/paths/nodes_on_ring.hpp"
+#include "plugin/paths/outlook.hpp"
 #include "plugin/paths/policy/ring_choice.hpp"
 #include "plugin/sensor/client_evidence.hpp"
 
@@ -24,13 +25,18 @@ constexpr unsigned steps_until_blind = 50;
 constexpr unsigned steps_until_uncarried = 15;
 constexpr std::chrono::milliseconds reading_lasts{700};
 
-bool has_only(notes::link_set links, const ringd::link_monitor::answer& answer) noexcept {
+unsigned enabled_links(const ringd::link_monitor::answer& answer) noexcept {
     unsigned enabled = 0;
     for (const corosync::node_links& node : answer.links.others) {
         for (unsigned link = 0; link < node.links.size(); ++link) {
             enabled |= node.links[link].enabled ? bit_of(link) : 0U;
         }
     }
+    return enabled;
+}
+
+bool has_only(notes::link_set links, const ringd::link_monitor::answer& answer) noexcept {
+    const unsigned enabled = enabled_links(answer);
     return enabled != 0 && (enabled & ~unsigned{links}) == 0;
 }
 
@@ -119,6 +125,16 @@ void add_probes(const sensor::network_findings& findings,
             }
         }
         ++contact;
+    }
+}
+
+void add_carrier_facts(const path_reading& reading, sensor::own_network& own) {
+    if (!own.report) {
+        return;
+    }
+    auto reported = reading.own.networks | std::views::filter(sensor::is_reported);
+    for (auto&& [view, network] : std::views::zip(own.report->networks, reported)) {
+        view.loses_addresses = fails_without_carrier(network, reading.carrier);
     }
 }
 
@@ -303,8 +319,14 @@ sensor::peer_states path_core::decide(path_reading reading, const stepper& step)
     }
     const path_decision& decision = outcome_.decision = step(policy_, config_.rules, input, now_);
     outcome_.note = decision.view ? encode(*decision.view) : node_note();
-    outcome_.outlook = {decision.blamed.is_cut_off,
-                        nodes_on_ring(input, decision, config_.rules, corosync_.members)};
+    outcome_.outlook = {decision.blamed.is_cut_off, phase_of(input, decision, corosync_.members)};
+    if (const unsigned links = enabled_links(corosync_); links != 0 && reading.own.tables) {
+        outcome_.outlook.keepable =
+            keepable_of(reading.own, reading.findings,
+                        static_cast<notes::link_set>(links & ~unsigned{ring_links_}),
+                        config_.rules.votes.size());
+    }
+    outcome_.carrier = std::move(reading.carrier);
     const unsigned period =
         is_calm(input, reading.findings, corosync_) ? steps_per_calm_query : steps_per_query;
     outcome_.asks_corosync =
@@ -333,6 +355,7 @@ sensor::own_network path_core::network_of(const path_reading& reading) {
         network.contacts.clear();
     }
     add_probes(reading.findings, reading.own.networks, network);
+    add_carrier_facts(reading, network);
     network.has_uncarried_subnet = reading.has_uncarried_subnet;
     const bool counts =
         network.has_uncarried_subnet && config_.rules.needs_all_subnets(reading.proxmox);

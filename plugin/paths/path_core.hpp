@@ -41,6 +41,7 @@ struct path_reading {
     bool is_drill = false;
     bool has_uncarried_subnet = false;  // it is lost, and `peers` does not replace it
     config::proxmox_state proxmox = config::proxmox_state::none;
+    carrier_facts carrier{};
 };
 
 struct path_outcome {
@@ -49,6 +50,7 @@ struct path_outcome {
     node_note note;
     host::network_record record;
     network_outlook outlook;
+    carrier_facts carrier;             // as read
     std::set<std::uint32_t> partners;  // the other members that the relay may use
     // The nodes to which the ring has closed for good, so that it passes no traffic of theirs.
     std::set<std::uint32_t> shut_out;

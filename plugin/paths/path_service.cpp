@@ -134,7 +134,8 @@ void path_service::step() {
     lock.unlock();
     sensor::peer_states peers =
         core_.decide({std::move(findings), *own, std::chrono::steady_clock::now() - own->taken_at,
-                      flows_.is_working(), is_drill, has_uncarried_subnet, manager_.proxmox()},
+                      flows_.is_working(), is_drill, has_uncarried_subnet, manager_.proxmox(),
+                      manager_.carrier()},
                      std::bind_front(&path_recorder::step, &recorder_));
     const path_outcome& outcome = core_.outcome();
     apply();

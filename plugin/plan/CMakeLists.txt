@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: BSD-3-Clause
-target_sources(diskhb_plan PRIVATE conf_edit.cpp config_edit.cpp manager_facts.cpp plan.cpp plan_facts.cpp)
+target_sources(diskhb_plan PRIVATE conf_edit.cpp config_edit.cpp plan.cpp plan_facts.cpp)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Makes the host's network manager keep addresses without a carrier, and undoes that. No action
-// disturbs a running address. Pure functions.
+// Makes systemd-networkd keep addresses without a carrier from the next boot on, and undoes that.
+// No action touches what it has in force. Pure functions.
 #pragma once
 
 #include "plugin/setup/setup_plan.hpp"

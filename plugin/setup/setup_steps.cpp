@@ -269,7 +269,7 @@ class step_maker {
             round_.target.rings.empty() ? action_list() : keep_addresses(input_.host.managers);
         step.what = !step.actions.empty() ? step.what
                     : keeping.empty()     ? "let the daemons read their files"
-                                          : "set where the network manager keeps addresses";
+                                          : "set where systemd-networkd keeps addresses";
         step.actions.append_range(keeping);
         for (const plan::word_list& command : input_.host.repairs) {
             step.actions.push_back({command});

@@ -54,7 +54,8 @@ set(single_threaded
     host/address_conflict_test.cpp host/network_record_test.cpp config/ring_config_test.cpp
     diskhbd/node_list_test.cpp traffic/route_config_test.cpp
     diskhbd/running_addresses_test.cpp
-    sensor/running_settings_test.cpp paths/nodes_on_ring_test.cpp
+    sensor/running_settings_test.cpp paths/outlook_test.cpp
+    pacemaker/guards_test.cpp
     paths/path_config_test.cpp sites/volume_roles_test.cpp
     sites/copy_message_test.cpp sites/copy_report_test.cpp
     paths/episode/episode_finder_test.cpp paths/episode/episode_list_test.cpp firewall/wish_test.cpp

@@ -4,19 +4,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/algorithm/string/case_conv.hpp>
-#include <cstdlib>
-#include <set>
 
+#include "plugin/pacemaker/cib/pacemaker_guards.hpp"
 #include "plugin/pacemaker/cib/pacemaker_nodes.hpp"
 
 namespace diskhb::pacemaker {
 namespace {
-
-bool is_false(const std::string& value) {
-    return std::set<std::string>{"false", "no", "n", "off", "0"}.contains(
-        boost::to_lower_copy(value));
-}
 
 // `prefixes`: of the agents' node attributes.
 std::string first_dependant(const xml_node& cib, const std::vector<std::string>& ids,
@@ -76,24 +69,6 @@ std::string property_against_stonith(const std::string& cib) {
 
 std::vector<std::string> fence_agents_in(const std::string& cib) {
     return xml_node(cib).values("//resources//*[@class='stonith']/@type");
-}
-
-bool has_fencing(const std::string& cib) {
-    const auto watchdog = fencing_property(xml_node(cib), "watchdog-timeout", true);
-    return property_against_stonith(cib).empty() &&
-           (!fence_agents_in(cib).empty() ||
-            std::strtol(watchdog.second.c_str(), nullptr, 10) != 0);
-}
-
-bool may_run_without_quorum(const std::string& cib) {
-    const xml_node root(cib);
-    return ignores_quorum(root) ||
-           root.has(
-               "//crm_config//nvpair[@name='no-quorum-policy']"
-               "[translate(@value,'FREZ','frez')='freeze']") ||
-           root.has(
-               "//*[meta_attributes/nvpair[@name='requires'][@value='nothing']]"
-               "[not(descendant-or-self::primitive[@provider='diskhb' or @class='stonith'])]");
 }
 
 }  // namespace diskhb::pacemaker

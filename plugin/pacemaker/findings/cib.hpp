@@ -34,9 +34,4 @@ std::string property_against_stonith(const std::string& cib);
 // The types of the fence devices.
 std::vector<std::string> fence_agents_in(const std::string& cib);
 
-// Whether STONITH is on, and has a device or a watchdog.
-bool has_fencing(const std::string& cib);
-// Whether a resource, other than ours or a fence device, can stay on a node that has lost quorum.
-bool may_run_without_quorum(const std::string& cib);
-
 }  // namespace diskhb::pacemaker

@@ -25,8 +25,8 @@ install_program(diskhb-pacemaker-state ${DISKHB_LIBEXEC_DIR} resource-agents)
 
 # The unit beside Pacemaker.
 pkg_check_modules(pacemaker_fencing REQUIRED IMPORTED_TARGET pacemaker-fencing)
-add_executable(diskhb-attributes action_reporter.cpp address_sweeper.cpp attribute_writer.cpp
-    attributes_main.cpp diskhbd_link.cpp episode_sender.cpp fencer_connection.cpp fencing_reader.cpp
+add_executable(diskhb-attributes action_reporter.cpp address_keeper.cpp address_sweeper.cpp agent_reader.cpp
+    attribute_writer.cpp attributes_main.cpp diskhbd_link.cpp episode_sender.cpp fencer_connection.cpp fencing_reader.cpp
     idle_question.cpp outage_cleaner.cpp pacemaker_view.cpp)
 each_by_itself(fencer_connection.cpp)
 set_source_files_properties(fencer_connection.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)

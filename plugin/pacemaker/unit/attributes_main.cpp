@@ -11,9 +11,11 @@
 #include "plugin/daemon/log_level.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/host/file.hpp"
-#include "plugin/pacemaker/cib/pacemaker_nodes.hpp"
+#include "plugin/pacemaker/cib/pacemaker_guards.hpp"
 #include "plugin/pacemaker/unit/action_reporter.hpp"
+#include "plugin/pacemaker/unit/address_keeper.hpp"
 #include "plugin/pacemaker/unit/address_sweeper.hpp"
+#include "plugin/pacemaker/unit/agent_reader.hpp"
 #include "plugin/pacemaker/unit/attribute_writer.hpp"
 #include "plugin/pacemaker/unit/outage_cleaner.hpp"
 
@@ -51,6 +53,8 @@ class attributes_unit {
         : log_(log),
           cleaner_(loop_, log),
           addresses_(log),
+          agents_(loop_, log),
+          keeper_(loop_, log),
           attributes_(loop_, log, view_),
           reporter_(loop_, log, view_) {}
 
@@ -80,20 +84,26 @@ class attributes_unit {
     void step() {
         view_.collect();
         const bool has_cib_changed = view_.connection().has_changed();
-        if (!view_.follow(is_calm() ? 1000ms : 500ms)) {
-            return;
+        const bool is_known = view_.follow(is_calm() ? 1000ms : 500ms);
+        if (is_known) {
+            follow_configuration();
+            follow_guards();
+            agents_.step(view_.latest());
         }
-        follow_configuration();
-        follow_quorum_policy();
         if (diskhbd_) {
             diskhbd_->ask();
             outlook_ = diskhbd_->outlook();
+        }
+        // An agent that watches the carrier would fail in spite of its address.
+        keeper_.step(agents_.finds_no_watcher() ? outlook_.keepable : std::nullopt, guards_);
+        if (!is_known) {
+            return;
         }
         attributes_.step(outlook_);
         if (diskhbd_ && (has_cib_changed || outlook_.is_cut_off || addresses_.is_watching())) {
             addresses_.step(view_);
         }
-        cleaner_.step(view_, outlook_.nodes_on_ring);
+        cleaner_.step(view_, outlook_.phase);
         reporter_.step(diskhbd_ ? &*diskhbd_ : nullptr);
     }
 
@@ -114,21 +124,23 @@ class attributes_unit {
                                       : "the cluster has no ocf:diskhb:ring");
     }
 
-    void follow_quorum_policy() {
+    void follow_guards() {
         const auto& latest = view_.latest();
         if (std::exchange(policy_of_query_, latest.number) == latest.number) {
             return;
         }
         std::error_code error;
-        if (ignores_quorum(latest.cib)) {
+        guards_ = guards_in(latest.cib);
+        if (may_start_without_quorum(latest.cib)) {
             std::filesystem::remove(paths::needs_quorum_mark, error);
         } else if (!std::filesystem::exists(paths::needs_quorum_mark, error)) {
-            cli::write_record(paths::needs_quorum_mark, "no-quorum-policy is not ignore.");
+            cli::write_record(paths::needs_quorum_mark, "No service starts without quorum.");
         }
     }
 
     bool is_calm() const {
-        return outlook_.nodes_on_ring == 0 && !outlook_.is_cut_off && !cleaner_.is_working();
+        return outlook_.phase == paths::outage_phase::none && !outlook_.is_cut_off &&
+               !cleaner_.is_working();
     }
 
     std::chrono::milliseconds pause() const {
@@ -143,11 +155,14 @@ class attributes_unit {
     pacemaker_view view_{loop_};
     outage_cleaner cleaner_;
     address_sweeper addresses_;
+    agent_reader agents_;
+    address_keeper keeper_;
     attribute_writer attributes_;
     action_reporter reporter_;
     std::optional<std::string> socket_;
     std::optional<diskhbd_link> diskhbd_;  // while the cluster has the resource
     paths::network_outlook outlook_;
+    net::cluster_guards guards_;
     unsigned long policy_of_query_ = 0;
 };
 

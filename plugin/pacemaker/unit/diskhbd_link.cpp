@@ -3,6 +3,7 @@
 
 #include <spdlog/logger.h>
 
+#include <boost/describe/enum_from_string.hpp>
 #include <utility>
 
 namespace diskhb::pacemaker {
@@ -10,6 +11,8 @@ namespace {
 
 // A restart of diskhbd does not end an outage.
 constexpr std::chrono::minutes outlook_lasts{1};
+// Corosync can get a further link meanwhile.
+constexpr std::chrono::seconds keepable_lasts{10};
 
 }  // namespace
 
@@ -25,8 +28,15 @@ void diskhbd_link::ask() {
         const nlohmann::ordered_json reply =
             client_->accepted(client_->ask(request, std::chrono::seconds(1)));
         outlook_.is_cut_off = reply.at("cut_off").get<bool>();
-        outlook_.nodes_on_ring = reply.at("nodes_on_ring").get<unsigned>();
+        (void)boost::describe::enum_from_string(reply.at("phase").get<std::string>().c_str(),
+                                                outlook_.phase);
         told_at_ = this_moment();
+        if (const auto found = reply.find("keepable"); found != reply.end()) {
+            outlook_.keepable = {found->at("with_carrier").get<std::set<std::string>>(),
+                                 found->at("without_carrier").get<std::set<std::string>>(),
+                                 found->at("nodes").get<std::size_t>()};
+            keepable_at_ = told_at_;
+        }
         if (std::exchange(contact_, contact::answers) != contact::answers) {
             answers_since_ = told_at_;
             log_.info("diskhbd answers");
@@ -40,6 +50,9 @@ void diskhbd_link::ask() {
             log_.warn("nothing is cleaned up after an outage until diskhbd answers: {}",
                       problem.what());
         }
+    }
+    if (this_moment() - keepable_at_ >= keepable_lasts) {
+        outlook_.keepable.reset();
     }
 }
 

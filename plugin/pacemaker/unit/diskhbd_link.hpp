@@ -33,6 +33,7 @@ class diskhbd_link {
     contact contact_ = contact::none;
     moment answers_since_{0};
     moment told_at_{0};
+    moment keepable_at_{0};
     paths::network_outlook outlook_;
 };
 

@@ -34,10 +34,10 @@ std::optional<outage_cleanup::outage> former_outage() {
 outage_cleaner::outage_cleaner(boost::asio::io_context& loop, spdlog::logger& log)
     : loop_(loop), log_(log), policy_(former_outage()) {}
 
-void outage_cleaner::step(pacemaker_view& view, unsigned nodes_on_ring) {
+void outage_cleaner::step(pacemaker_view& view, paths::outage_phase phase) {
     const auto now = std::chrono::floor<std::chrono::seconds>(
         std::chrono::system_clock::now().time_since_epoch());
-    policy_.note(nodes_on_ring, now);
+    policy_.note(phase == paths::outage_phase::carried ? 1 : 0, now);
     if (running_ && running_->is_over()) {
         if (const auto problem = running_->finish().problem; !problem.empty()) {
             log_.error("{} has failed: {}", daemon::command_line(commands_.front()), problem);

@@ -8,6 +8,7 @@
 #include <deque>
 
 #include "plugin/pacemaker/unit/pacemaker_view.hpp"
+#include "plugin/paths/policy/network_outlook.hpp"
 
 namespace diskhb::pacemaker {
 
@@ -16,7 +17,7 @@ class outage_cleaner {
     // Goes on with the outage of an earlier process.
     outage_cleaner(boost::asio::io_context& loop, spdlog::logger& log);
 
-    void step(pacemaker_view& view, unsigned nodes_on_ring);
+    void step(pacemaker_view& view, paths::outage_phase phase);
     bool is_working() const noexcept { return !commands_.empty(); }
 
   private:

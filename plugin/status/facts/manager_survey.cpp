@@ -4,82 +4,57 @@
 #include <fmt/format.h>
 
 #include <filesystem>
-#include <sstream>
 
 #include "base/content_of.hpp"
 #include "plugin/config/route_config.hpp"
-#include "plugin/host/programs.hpp"
-#include "plugin/pacemaker/findings/cib.hpp"
+#include "plugin/host/name_mark.hpp"
+#include "plugin/net/address_keeping.hpp"
+#include "plugin/net/address_manager.hpp"
+#include "plugin/pacemaker/cib/pacemaker_guards.hpp"
+#include "plugin/paths/outlook.hpp"
 
 namespace diskhb::status {
 namespace {
 
-// A reload makes systemd-networkd begin its leases anew, and remove the routes and rules of others.
-// Those of the kernel (2) and of its own files (4) stay, and diskhbd puts its own back.
-bool may_reload_networkd() {
-    const std::vector<daemon::program_call> calls{
-        {{"ip", "-oneline", "address", "show", "dynamic"}},
-        {{"ip", "-oneline", "-Numeric", "-details", "route", "show", "table", "all"}},
-        {{"ip", "-4", "-Numeric", "-details", "rule"}},
-        {{"ip", "-6", "-Numeric", "-details", "rule"}}};
-    const auto is_harmless = [](const std::string& line) {
-        const auto at = line.find(" proto ");
-        std::string protocol;
-        std::istringstream(at == std::string::npos ? "" : line.substr(at + 7)) >> protocol;
-        return std::set<std::string>{"2", "4", std::to_string(net::route_protocol),
-                                     std::to_string(net::carried_protocol)}
-            .contains(protocol);
-    };
-    return std::ranges::all_of(daemon::run_programs(calls, std::chrono::seconds(5)),
-                               [&](const auto& said) {
-                                   std::istringstream lines(said.output);
-                                   for (std::string line; std::getline(lines, line);) {
-                                       if (!is_harmless(line)) {
-                                           return false;
-                                       }
-                                   }
-                                   return said.exit_code == 0 || said.output.empty();
-                               });
-}
+using plan::address_loss;
 
-// What the loss of the addresses brings about.
-const char* gain_of(net::loss_need need) {
-    switch (need) {
-        case net::loss_need::frees_routes:
-            return "lets another interface take its routes over";
-        case net::loss_need::moves_address:
-            return "makes Pacemaker move a virtual IP away from it";
-        case net::loss_need::ends_service:
-            return "keeps a service from running on two nodes while the cluster has no fencing";
-        case net::loss_need::none:
+const char* remedy_of(address_loss loss) {
+    switch (loss) {
+        case address_loss::until_setup:
+            return "run diskhb setup --apply, which changes that from the next boot on";
+        case address_loss::until_boot:
+            return "systemd-networkd will keep them from the next boot on";
+        case address_loss::until_unit:
+            return "NetworkManager keeps them while diskhb-attributes runs, the cluster has the "
+                   "resource diskhb-ring, and no agent watches the carrier";
+        case address_loss::told_so:
+            return "NetworkManager's files have ignore-carrier=no for it";
+        case address_loss::without_pacemaker:
+            return "without Pacemaker, only you can tell NetworkManager ignore-carrier=yes";
+        case address_loss::moves_address:
+            return "that is left so, since it makes Pacemaker move a virtual IP away from it";
+        case address_loss::ends_service:
+            return "that keeps a service from running on two nodes while the cluster has no "
+                   "fencing";
+        case address_loss::frees_routes:
+            return "that is left so, since it lets another interface take its routes over";
+        case address_loss::lease:
             break;
     }
-    return "";
+    return "it has a lease by DHCP; a static address can stay";
 }
 
-std::vector<std::string> present_drop_ins() {
-    std::vector<std::string> found{plan::fleeting_interface().drop_in()};
+void survey_drop_ins(plan::manager_facts& facts) {
     std::error_code error;
-    for (const auto& each : std::filesystem::directory_iterator(plan::networkd_folder, error)) {
-        found.push_back(each.path() / plan::drop_in_name);
+    for (const auto& each : entries_of(plan::networkd_folder)) {
+        if (std::filesystem::exists(plan::networkd_drop_in(each.stem()), error)) {
+            facts.stored.insert(each.stem());
+        }
     }
-    std::erase_if(found, [&](const auto& each) { return !std::filesystem::exists(each, error); });
-    return found;
+    facts.has_hook = std::filesystem::exists(plan::networkd_hook, error);
 }
 
 }  // namespace
-
-std::string keeping_section(const std::string& interface) {
-    return fmt::format("[device-diskhb-{0}]\nmatch-device=interface-name:{0}\nignore-carrier=yes\n",
-                       interface);
-}
-
-// Without Pacemaker, no other node starts a service. A cluster that has no fence device yet may
-// as well turn fencing off.
-net::cluster_guards guards_in(const corosync::corosync_conf& conf, const std::string& cib) {
-    return {conf.nodes.size(), cib.empty() || pacemaker::has_fencing(cib),
-            conf.find("quorum.provider") && !pacemaker::may_run_without_quorum(cib)};
-}
 
 plan::manager_facts survey_managers(const cli::host_config& config,
                                     const corosync::corosync_conf& conf, const std::string& cib) {
@@ -90,54 +65,82 @@ plan::manager_facts survey_managers(const cli::host_config& config,
         of_rings.insert({ring.interface, ringd::route_interface_of(ring.interface)});
     }
     const auto host = net::read_host_network(kernel, of_rings).value_or(net::host_network());
-    const net::cluster_node node{host, net::networks_of(host, {}, {}),
-                                 addresses_on_network(conf, config.links()), guards_in(conf, cib)};
-    plan::manager_facts facts{
-        {}, present_drop_ins(), content_of(plan::fleeting_interface().drop_in())};
-    if (!host.losing_addresses.empty() || !facts.drop_ins.empty()) {
-        facts.may_reload_networkd = may_reload_networkd();
-    }
-    for (const net::attached_network& each : node.networks) {
-        if (const auto need = net::need_of_loss(net::manager_kind::network_manager, each, node);
-            need != net::loss_need::none &&
-            facts.of_network_manager.contains(keeping_section(each.link.name))) {
-            facts.to_release[each.link.name] = need;
+    const auto networks = net::networks_of(host, {}, {});
+    const auto names_in = [](const char* mark) {
+        return host::names_in_mark(mark).value_or(std::set<std::string>());
+    };
+    const paths::carrier_facts carrier{names_in(paths::kept_addresses_mark),
+                                       names_in(paths::carrier_watchers_mark)};
+    plan::manager_facts facts{.watchers = carrier.may_be_watched() ? watcher_text(carrier) : ""};
+    survey_drop_ins(facts);
+
+    // One file can serve several interfaces.
+    std::set<std::string> needs_loss;
+    for (const net::attached_network& each : networks) {
+        if (net::has_stand_in(each, networks)) {
+            needs_loss.insert(std::filesystem::path(net::network_file_of(each.link)).filename());
         }
-        const auto remover = net::address_remover_of(each.link);
-        if (!each.loses_addresses || !remover || each.link.name == "lo") {
+    }
+    std::ranges::set_intersection(facts.stored, needs_loss,
+                                  std::inserter(facts.harmful, facts.harmful.end()));
+    const auto loss_of = [&](const net::attached_network& each, const std::string& file) {
+        if (host.has_lease(each.link.index)) {
+            return address_loss::lease;
+        }
+        if (file.empty() ? net::has_stand_in(each, networks) : needs_loss.contains(file)) {
+            return address_loss::frees_routes;
+        }
+        if (!file.empty()) {
+            return facts.has_hook && facts.stored.contains(file) ? address_loss::until_boot
+                                                                 : address_loss::until_setup;
+        }
+        if (!each.can_keep_addresses || cib.empty()) {
+            return each.can_keep_addresses ? address_loss::without_pacemaker
+                                           : address_loss::told_so;
+        }
+        if (!net::fails_with_corosync(host, each.link.index,
+                                      addresses_on_network(conf, config.links()))) {
+            return address_loss::moves_address;
+        }
+        return net::stops_cut_node(pacemaker::guards_in(pacemaker::xml_node(cib)),
+                                   conf.nodes.size())
+                   ? address_loss::until_unit
+                   : address_loss::ends_service;
+    };
+    for (const net::attached_network& each : networks) {
+        if (each.link.name == "lo" || !paths::fails_without_carrier(each, {carrier.kept})) {
             continue;
         }
-        auto& found =
-            facts.fleeting.emplace_back(plan::fleeting_interface{each.link.name, *remover});
-        if (const auto need = net::need_of_loss(remover->kind, each, node);
-            need != net::loss_need::none) {
-            found.obstacle = fmt::format("that is left so, since it {}", gain_of(need));
-        } else if (remover->kind == net::manager_kind::networkd && !facts.may_reload_networkd) {
-            found.obstacle =
-                "a reload would remove leases, routes or rules of this node; run diskhb setup "
-                "--apply while it has only those of its .network files";
+        const std::string file = std::filesystem::path(net::network_file_of(each.link)).filename();
+        facts.fleeting.push_back({each.link.name, loss_of(each, file)});
+        if (facts.fleeting.back().loss == address_loss::until_setup) {
+            facts.missing.insert(file);
         }
     }
     return facts;
 }
 
+finding finding_of(const plan::fleeting_interface& interface) {
+    return {interface.loss == address_loss::until_setup ? finding::severity::advice
+                                                        : finding::severity::note,
+            fmt::format("{} loses its addresses with its carrier, so the cluster then acts as "
+                        "without diskhb",
+                        interface.name),
+            remedy_of(interface.loss), "network"};
+}
+
 std::vector<finding> manager_findings(const plan::manager_facts& facts) {
     std::vector<finding> found;
-    for (const plan::fleeting_interface& each : facts.fleeting) {
-        const bool can_mend = each.obstacle.empty();
-        found.push_back(
-            {can_mend ? finding::severity::advice : finding::severity::note,
-             fmt::format("{} removes the addresses of {} when it loses its carrier, so the "
-                         "cluster then acts as without diskhb",
-                         each.manager(), each.name),
-             can_mend ? "run diskhb setup --apply" : each.obstacle, "network"});
+    std::ranges::transform(facts.fleeting, std::back_inserter(found), finding_of);
+    if (!facts.watchers.empty()) {
+        found.push_back({finding::severity::note, facts.watchers, "", "network"});
     }
-    for (const auto& [name, need] : facts.to_release) {
+    for (const std::string& file : facts.harmful) {
         found.push_back({finding::severity::error,
-                         fmt::format("NetworkManager keeps the addresses of {} without a carrier, "
-                                     "although only their loss {}",
-                                     name, gain_of(need)),
-                         "run diskhb setup --apply", "network"});
+                         fmt::format("systemd-networkd keeps the routes of {} without a carrier, "
+                                     "although another interface could take them over",
+                                     file),
+                         "run diskhb setup --apply, and reboot this node", "network"});
     }
     return found;
 }

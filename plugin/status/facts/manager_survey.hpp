@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The interfaces whose network manager removes their addresses with the carrier, and the drop-ins
-// that stop it. Changes nothing. Not thread-safe.
+// The interfaces on which a lost carrier ends services, and why. Changes nothing. Not thread-safe.
 #pragma once
 
 #include <string>
@@ -13,15 +12,12 @@
 
 namespace diskhb::status {
 
-// The part of NetworkManager's drop-in for one interface.
-std::string keeping_section(const std::string& interface);
-
-// `cib` is empty without Pacemaker. A pure function.
-net::cluster_guards guards_in(const corosync::corosync_conf& conf, const std::string& cib);
-
+// `cib` is empty without Pacemaker.
 plan::manager_facts survey_managers(const cli::host_config& config,
                                     const corosync::corosync_conf& conf, const std::string& cib);
 
+// These two are pure functions.
+finding finding_of(const plan::fleeting_interface& interface);
 std::vector<finding> manager_findings(const plan::manager_facts& facts);
 
 }  // namespace diskhb::status

@@ -3,6 +3,7 @@
 
 #include "knet.hpp"
 #include "plugin/net/address_keeping.hpp"
+#include "plugin/net/keepable_interfaces.hpp"
 
 namespace diskhb::situations {
 
@@ -70,23 +71,20 @@ std::vector<ringd::daemon_config> set_up(const line& the, const address_plan& pl
 
 unsigned networks_to_keep(const line& the, const address_plan& plan, const kernel& first) {
     const auto host = first.tables();
-    net::cluster_node node{host,
-                           net::networks_of(host, {}, {}),
-                           {},
-                           {.nodes = the.nodes,
-                            .has_fencing = the.stonith != stonith_kind::off,
-                            .stops_without_quorum = true}};
+    const auto networks = net::networks_of(host, {}, {});
+    std::vector<net::ip_address> of_corosync;
     for (const unsigned link : the.links) {
-        node.of_corosync.push_back(plan.of(0, link));
+        of_corosync.push_back(plan.of(0, link));
     }
-    const auto manager =
-        the.removes_virtual_ip ? net::manager_kind::network_manager : net::manager_kind::networkd;
+    const bool is_guarded =
+        net::stops_cut_node({the.stonith != stonith_kind::off, true}, the.nodes);
     unsigned kept = 0;
     for (unsigned network = 0; network < the.networks.size(); ++network) {
         const auto holders = host.with_address(plan.of(0, network));
-        for (const net::attached_network& each : node.networks) {
-            if (holders.contains(each.link.index) &&
-                net::need_of_loss(manager, each, node) == net::loss_need::none) {
+        for (const net::attached_network& each : networks) {
+            if (holders.contains(each.link.index) && !net::has_stand_in(each, networks) &&
+                (!the.removes_virtual_ip ||
+                 (is_guarded && net::fails_with_corosync(host, each.link.index, of_corosync)))) {
                 kept |= 1U << network;
             }
         }

@@ -242,7 +242,8 @@ void world::step_daemons() {
     }
     for (unsigned node = 0; node < at_.the.nodes; ++node) {
         if (const simulated_daemon* const each = running(node)) {
-            services_.take_nodes_on_ring(node, each->outcome().outlook.nodes_on_ring);
+            services_.take_nodes_on_ring(
+                node, each->outcome().outlook.phase == paths::outage_phase::carried ? 1 : 0);
         }
     }
 }

@@ -2,6 +2,7 @@
 // Which settings of the network managers keep addresses, in a folder that stands for the host.
 #include "plugin/net/address_manager.hpp"
 
+#include <fmt/ranges.h>
 #include <gmock/gmock.h>
 
 #include <filesystem>
@@ -31,11 +32,6 @@ class address_manager : public testing::Test {
         fs::permissions(root + file, fs::perms::others_read, fs::perm_options::add);
         return !address_remover_of(link, root);
     }
-    bool keeps_after_setup() const {
-        const auto remover = address_remover_of(link, root).value_or(address_remover());
-        const auto actions = setup::keep_addresses({{{link.name, remover}}, {}});
-        return keeps_with(actions.at(0).file, actions.at(0).content);
-    }
 
     std::string root = fs::temp_directory_path() / "diskhb-manager-XXXXXX";
     link_info link;
@@ -51,7 +47,14 @@ TEST_F(address_manager, follows_the_files_of_network_manager) {
     EXPECT_TRUE(keeps_with(main, "[main]\nignore-carrier=*\n"));
     EXPECT_TRUE(keeps_with(later, "[device-a]\nmatch-device=eth1\nignore-carrier=no\n"));
     EXPECT_FALSE(keeps_with(later, "[device-a]\nmatch-device=eth*\nignore-carrier=no\n"));
-    EXPECT_TRUE(keeps_after_setup());
+    EXPECT_TRUE(address_remover_of(link, root).value_or(address_remover()).is_told_so);
+}
+
+TEST_F(address_manager, counts_no_drop_in_that_may_be_unloaded) {
+    const std::string keeps = "[device-a]\nmatch-device=eth0\nignore-carrier=yes\n";
+    EXPECT_FALSE(keeps_with("/run/NetworkManager/devices/2", "[device]\nmanaged=true\n"));
+    EXPECT_FALSE(keeps_with(network_manager_drop_in, keeps));
+    EXPECT_TRUE(keeps_with("/run/NetworkManager/conf.d/50.conf", keeps));
 }
 
 TEST_F(address_manager, follows_the_files_of_networkd) {
@@ -62,93 +65,35 @@ TEST_F(address_manager, follows_the_files_of_networkd) {
     EXPECT_TRUE(keeps_with(file, "[Network]\nConfigureWithoutCarrier = true\n"));
     fs::permissions(root + file, fs::perms::others_read, fs::perm_options::remove);
     EXPECT_TRUE(address_remover_of(link, root));
-    EXPECT_TRUE(keeps_after_setup());
+    const auto drop_in = setup::keep_addresses({.missing = {"10.network"}}).at(0);
+    EXPECT_FALSE(keeps_with(drop_in.file, drop_in.content)) << "before the boot";
+    EXPECT_TRUE(keeps_with(file + ".d/99-diskhb.conf", drop_in.content));
 }
 
-TEST(manager_plan, leaves_an_interface_alone_that_a_drop_in_would_harm) {
-    EXPECT_THAT(setup::keep_addresses({{{"eth0", {}, "it has a stand-in"}}, {}}),
-                testing::IsEmpty());
+TEST(manager_plan, changes_nothing_that_a_running_networkd_reads) {
+    const plan::manager_facts stored{.stored = {"10.network"}, .has_hook = true};
+    auto actions = setup::keep_addresses({.missing = {"10.network"}});
+    ASSERT_EQ(actions.size(), 3U);
+    EXPECT_THAT(actions[0].content, testing::EndsWith(".\n[Network]\nIgnoreCarrierLoss=yes\n"));
+    EXPECT_THAT(actions[1].content, testing::HasSubstr(plan::networkd_folder));
+    actions.append_range(setup::remove_drop_ins(stored));
+    for (const plan::setup_action& each : actions) {
+        EXPECT_THAT(fmt::format("{} {}", each.file, fmt::join(each.command, " ")),
+                    testing::Not(testing::ContainsRegex("networkctl|systemd/network")));
+    }
+    EXPECT_THAT(setup::keep_addresses(stored), testing::IsEmpty());
 }
 
-TEST(manager_plan, releases_an_interface_that_is_no_longer_to_be_kept) {
-    plan::manager_facts facts;
-    facts.of_network_manager = status::keeping_section("eth0") + status::keeping_section("eth1");
-    facts.to_release = {{"eth0", loss_need::ends_service}};
+TEST(manager_plan, deletes_a_drop_in_that_keeps_routes_from_another_interface) {
+    const plan::manager_facts facts{
+        .stored = {"a.network", "b.network"}, .harmful = {"a.network"}, .has_hook = true};
     const auto actions = setup::keep_addresses(facts);
-    ASSERT_EQ(actions.size(), 2U);
-    EXPECT_EQ(actions[0].content, status::keeping_section("eth1"));
-    EXPECT_THAT(actions[1].command, testing::Contains("reload"));
+    ASSERT_EQ(actions.size(), 1U);
+    EXPECT_THAT(actions[0].command,
+                testing::ElementsAre("rm", "-rf", "/etc/diskhb/networkd/a.network.d"));
     const auto found = status::manager_findings(facts);
     ASSERT_EQ(found.size(), 1U);
     EXPECT_EQ(found[0].level(), protection::degraded);
-    EXPECT_THAT(found[0].line(),
-                testing::ContainsRegex("eth0.*no fencing; run diskhb setup --apply"));
-}
-
-TEST(manager_survey, tells_a_nic_that_corosync_outlives) {
-    const auto address_on = [](int index) {
-        return ip_address{ip_family::v4, {10, static_cast<std::uint8_t>(index), 0, 1}};
-    };
-    // Two NICs, and two VLANs on the first.
-    host_ports host;
-    for (const int index : {1, 2, 3, 4}) {
-        link_info& link = host.links.emplace_back();
-        link.index = index;
-        link.kind = index > 2 ? "vlan" : "";
-        link.parent = index > 2 ? 1 : 0;
-        host.addresses.push_back({index, "", address_on(index), 24});
-    }
-    EXPECT_TRUE(fails_with_corosync(host, 1, {address_on(1)}));
-    EXPECT_TRUE(fails_with_corosync(host, 4, {address_on(3)}));
-    EXPECT_FALSE(fails_with_corosync(host, 2, {address_on(1)}));
-    EXPECT_FALSE(fails_with_corosync(host, 2, {address_on(1), address_on(2)}));
-    EXPECT_FALSE(fails_with_corosync(host, 1, {}));
-}
-
-// For a node with one NIC. `resources` and `properties` are parts of the CIB.
-loss_need need_with(manager_kind manager, std::size_t nodes,
-                    const std::map<std::string, std::string>& properties,
-                    const std::string& resources = "") {
-    std::string cib = "<cib><configuration><crm_config><cluster_property_set>";
-    for (const auto& [name, value] : properties) {
-        cib += "<nvpair name='" + name + "' value='" + value + "'/>";
-    }
-    cib += "</cluster_property_set></crm_config><resources>" + resources +
-           "</resources></configuration></cib>";
-    auto conf = corosync::parse_corosync_conf(
-        "totem {\nversion: 2\ncluster_name: a\n}\nnodelist {\nnode {\nnodeid: 1\nring0_addr: "
-        "10.0.0.1\n}\n}\n"
-        "quorum {\nprovider: corosync_votequorum\n}\n",
-        "corosync.conf");
-    conf.nodes.resize(nodes);
-    const ip_address own{ip_family::v4, {10, 0, 0, 1}};
-    cluster_node node{{}, {}, {own}, status::guards_in(conf, cib)};
-    node.ports.links.emplace_back().index = 1;
-    node.ports.addresses.push_back({1, "", own, 24});
-    return need_of_loss(manager, {node.ports.links.front()}, node);
-}
-
-TEST(manager_survey, leaves_the_manager_alone_where_a_cut_node_would_go_on_unfenced) {
-    using enum loss_need;
-    constexpr auto manager = manager_kind::network_manager;
-    const std::string device = "<primitive class='stonith' type='fence_ipmilan'/>";
-    const std::pair<std::string, std::string> off{"stonith-enabled", "false"};
-    EXPECT_EQ(need_with(manager, 2, {}, device), none);
-    EXPECT_EQ(need_with(manager, 2, {{"stonith-watchdog-timeout", "10s"}}), none);
-    EXPECT_EQ(need_with(manager, 2, {{"stonith-watchdog-timeout", "0"}}), ends_service);
-    EXPECT_EQ(need_with(manager, 2, {off}, device), ends_service);
-    EXPECT_EQ(need_with(manager, 2, {{"fencing-enabled", "no"}}, device), ends_service);
-    EXPECT_EQ(need_with(manager_kind::networkd, 2, {off}), none);
-
-    EXPECT_EQ(need_with(manager, 3, {off}), none);
-    for (const char* const policy : {"ignore", "Freeze"}) {
-        EXPECT_EQ(need_with(manager, 3, {off, {"no-quorum-policy", policy}}), ends_service);
-        EXPECT_EQ(need_with(manager, 3, {{"no-quorum-policy", policy}}, device), none);
-    }
-    const std::string needs_nothing =
-        "><meta_attributes><nvpair name='requires' value='nothing'/></meta_attributes></primitive>";
-    EXPECT_EQ(need_with(manager, 3, {off}, "<primitive" + needs_nothing), ends_service);
-    EXPECT_EQ(need_with(manager, 3, {off}, "<primitive provider='diskhb'" + needs_nothing), none);
 }
 
 }  // namespace

@@ -303,7 +303,7 @@ TEST(pause_watch, waits_after_a_change_of_the_network) {
     pause_watch watch;
     paths::network_outlook outlook;
     EXPECT_TRUE(watch.step(0, outlook, 100s));
-    outlook.nodes_on_ring = 1;
+    outlook.phase = paths::outage_phase::elsewhere;
     EXPECT_FALSE(watch.step(0, outlook, 110s));
     EXPECT_TRUE(watch.step(0, outlook, 112s));
 }
