@@ -146,6 +146,7 @@ echo 'u diskhb - "diskhb daemons" /run/diskhb' | systemd-sysusers --replace=%{_p
 # In a scriptlet, $1 is the number of versions of the package that are installed after this step.
 %post
 %{helpers}/package-hook admit-account
+%{helpers}/package-hook move-drop-ins
 %{reload_units}
 if [ "$1" -eq 1 ]; then
     systemctl --quiet --no-reload preset %{daemons} || :
