@@ -1,77 +1,171 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "plugin/pacemaker/policy/outage_cleanup.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <utility>
 
 namespace diskhb::pacemaker {
 namespace {
 
-// Each cleanup interrupts what Pacemaker is doing, and can itself move a resource back. So those
-// for which no client waits go one by one, while it is idle. Returns whether any is put off.
-bool put_off(std::vector<open_operation>& failed, bool is_idle) {
-    const auto is_urgent = [](const open_operation& each) {
-        return each.is_stop || (!each.runs_elsewhere && (!each.is_soft || each.has_fail_count));
-    };
-    auto later = std::stable_partition(failed.begin(), failed.end(), is_urgent);
-    if (is_idle && later == failed.begin() && !failed.empty()) {
-        ++later;
-    }
-    const bool has_any = later != failed.end();
-    failed.erase(later, failed.end());
-    return has_any;
+bool overlaps(const failure& one, const carried_spell& spell) {
+    return one.ended_s >= spell.from_s && one.began_s <= spell.until_s.value_or(one.began_s);
+}
+
+std::string identity_of(const failure& one) {
+    return fmt::format("{} {} {}", name_of(one), one.began_s, one.call);
 }
 
 }  // namespace
 
-void outage_cleanup::note(unsigned nodes_on_ring, time now) {
-    if (!outage_ && nodes_on_ring != 0) {
-        outage_ = outage{now - noticed_within};
+std::string name_of(const failure& one) {
+    return fmt::format("{}#{}_{}", one.resource, one.operation, one.interval_ms);
+}
+
+cleanup_effect effect_of(const std::string& resource, const std::string& node,
+                         std::span<const planned_action> anyway,
+                         std::span<const planned_action> cleaned) {
+    const auto is_among = [](auto all, const planned_action& one,
+                             std::string planned_action::* end) {
+        return (one.*end).empty() || std::ranges::any_of(all, [&](const planned_action& each) {
+                   return each.resource == one.resource && each.*end == one.*end;
+               });
+    };
+    // A recovery ends first. A start that is under way would have to be taken back.
+    if (std::ranges::any_of(anyway, [&](const planned_action& each) {
+            return !each.is_blocked && ((each.resource == resource && each.from == node) ||
+                                        !is_among(cleaned, each, &planned_action::to));
+        })) {
+        return cleanup_effect::unsettled;
     }
-    if (outage_ && outage_->nodes != nodes_on_ring) {
-        outage_->eased_at = nodes_on_ring < outage_->nodes ? std::optional(now) : std::nullopt;
-        outage_->nodes = nodes_on_ring;
-        round_at_ = now;
+    const bool is_harmless = std::ranges::all_of(cleaned, [&](const planned_action& each) {
+        return is_among(anyway, each, &planned_action::from);
+    });
+    return is_harmless ? cleanup_effect::harmless : cleanup_effect::disturbs;
+}
+
+void outage_cleanup::note(paths::outage_phase phase, std::int64_t now_s) {
+    using enum paths::outage_phase;
+    const bool has_network = phase == none || phase == elsewhere;
+    if (std::exchange(has_network_, has_network) != has_network) {
+        changed_at_s_ = now_s;
+    }
+    auto& spells = memory_.spells;
+    const bool was_carried = !spells.empty() && !spells.back().until_s;
+    if (phase == carried && !was_carried) {
+        spells.push_back({now_s - noticed_within_s});
+    } else if (phase != carried && was_carried) {
+        spells.back().until_s = now_s + (has_network ? settling_s : 0);
     }
 }
 
-std::vector<cleanup_order> outage_cleanup::sweep(std::vector<open_operation> found, bool can_fence,
-                                                 bool is_idle, time now) {
-    if (!outage_ || !outage_->eased_at) {
-        return {};
+bool outage_cleanup::is_caused(const failure& one) const {
+    return std::ranges::any_of(memory_.spells,
+                               [&](const carried_spell& spell) { return overlaps(one, spell); });
+}
+
+void outage_cleanup::see(std::span<const failure> found, bool can_fence, std::size_t revision,
+                         std::int64_t now_s) {
+    if (std::exchange(revision_, revision) != revision) {
+        changed_at_s_ = now_s;
     }
-    const time eased_at = *outage_->eased_at;
-    // With STONITH, a failed stop is a matter for the fencer, or the owner wants it to block.
-    std::erase_if(found, [&](const open_operation& each) {
-        return each.began > eased_at + settling || (each.is_stop && can_fence);
-    });
-    const bool is_last =
-        now > eased_at + settling && std::ranges::none_of(found, &open_operation::is_pending);
-    std::erase_if(found, [&](const open_operation& each) {
-        return each.is_pending || each.ended < outage_->began;
-    });
-    const bool is_done =
-        is_last && (now > eased_at + settling + patience || !put_off(found, is_idle));
-    std::vector<cleanup_order> orders;
-    for (const open_operation& each : found) {
-        // A resource that runs elsewhere may move back, so it gets only one attempt, at the end.
-        // The node that had a resource goes first, so that it stays there.
-        const bool must_wait =
-            each.runs_elsewhere || (each.has_failed_elsewhere_first && now < eased_at + round);
-        if (each.is_stop) {
-            orders.push_back({each.resource, cleanup_kind::stop});
-        } else if (is_last || (!must_wait && !each.is_soft)) {
-            orders.push_back({each.resource, cleanup_kind::start});
-        } else if (!must_wait && each.has_fail_count) {
-            orders.push_back({each.resource, cleanup_kind::fail_count});
+    owed_.clear();
+    owners_bans_.clear();
+    const auto former = std::exchange(memory_.older, {});
+    for (const failure& each : found) {
+        const auto known = std::ranges::find(former, name_of(each), &older_count::name);
+        older_count older = known != former.end() ? *known : older_count{name_of(each)};
+        // With STONITH, a failed stop is a matter for the fencer.
+        const bool is_ours = is_caused(each) && !(can_fence && each.operation == "stop");
+        if (!is_ours && each.ended_s < now_s - noticed_within_s) {
+            older = {older.name, each.count, each.ended_s};
+        }
+        older.count = std::min(older.count, each.count);
+        if (older.count != 0) {
+            memory_.older.push_back(older);
+        }
+        if (!is_ours || std::ranges::contains(memory_.cleaned, identity_of(each))) {
+            continue;
+        }
+        if (each.has_own_on_fail) {
+            if (each.bans) {
+                owners_bans_.insert(each.resource);
+            }
+        } else if (each.has_result || each.count > older.count) {
+            cleanup_order& order = owed_[each.resource];
+            order.resource = each.resource;
+            order.revision = revision;
+            order.failures.push_back(each);
+            order.kept.push_back(older);
         }
     }
-    round_at_ = now + round;
-    if (is_done && outage_->nodes == 0) {
-        outage_.reset();
-    } else if (is_done) {
-        outage_->eased_at.reset();
+    forget(found, now_s);
+}
+
+void outage_cleanup::forget(std::span<const failure> found, std::int64_t now_s) {
+    std::erase_if(memory_.spells, [&](const carried_spell& spell) {
+        const auto is_in_it = [&](const failure& each) { return overlaps(each, spell); };
+        // After the clock was set back, a spell would cover failures that are yet to come.
+        return spell.from_s > now_s ||
+               (spell.until_s.value_or(now_s) < now_s - longest_operation_s &&
+                std::ranges::none_of(found, is_in_it));
+    });
+    std::erase_if(memory_.cleaned, [&](const std::string& each) {
+        return !std::ranges::contains(found, each, identity_of);
+    });
+    std::erase_if(memory_.left, [&](const std::string& each) { return !owed_.contains(each); });
+    std::erase_if(looks_, [&](const auto& each) {
+        return !owed_.contains(each.first) && each.second.again_at_s <= now_s;
+    });
+}
+
+// The one that has waited longest goes first. A node that is not ahead judges on a later CIB, so
+// that the resource does not start on one node and then move to the other.
+std::optional<cleanup_order> outage_cleanup::next(std::int64_t now_s) const {
+    std::optional<cleanup_order> first;
+    std::int64_t first_at_s = now_s + 1;
+    for (const auto& [resource, order] : owed_) {
+        const look last = looks_.contains(resource) ? looks_.at(resource) : look();
+        const bool has_turn =
+            now_s >= changed_at_s_ + (order.failures.front().nodes_ahead * turn_s);
+        if (has_network_ && has_turn && last.revision != revision_ &&
+            last.again_at_s < first_at_s) {
+            first = order;
+            first_at_s = last.again_at_s;
+        }
     }
-    return orders;
+    return first;
+}
+
+bool outage_cleanup::decide(const cleanup_order& order, cleanup_effect effect, std::int64_t now_s) {
+    using enum cleanup_effect;
+    const bool is_outdated = order.revision != revision_ || !has_network_;
+    if (effect == unsettled || (effect == harmless && is_outdated)) {
+        looks_[order.resource] = {
+            effect == unsettled ? std::optional(order.revision) : std::nullopt, now_s};
+        return false;
+    }
+    looks_[order.resource] = {effect == disturbs ? std::optional(order.revision) : std::nullopt,
+                              now_s + (effect == unknown ? retry_s : pause_s)};
+    std::erase(memory_.left, order.resource);
+    if (effect == disturbs ||
+        (effect == unknown && std::ranges::any_of(order.failures, &failure::bans))) {
+        memory_.left.push_back(order.resource);
+    }
+    for (const failure& each : order.failures) {
+        std::erase(memory_.cleaned, identity_of(each));
+        if (effect == harmless) {
+            memory_.cleaned.push_back(identity_of(each));
+        }
+    }
+    return effect == harmless;
+}
+
+std::set<std::string> outage_cleanup::bans() const {
+    auto all = owners_bans_;
+    all.insert(memory_.left.begin(), memory_.left.end());
+    return all;
 }
 
 }  // namespace diskhb::pacemaker
