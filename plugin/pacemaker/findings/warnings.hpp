@@ -22,6 +22,10 @@ std::optional<finding> fence_race_warning(const corosync::corosync_conf& conf,
 // For two nodes of which neither has quorum alone.
 std::optional<finding> pair_warning(const corosync::corosync_conf& conf);
 
+// For each ocf:pacemaker:ping that a rule reads, and whose `dampen` can end before all nodes have
+// noticed the same fault.
+std::vector<finding> ping_warnings(const std::string& cib);
+
 // For a node on which avoid_faulty_network is off.
 finding faulty_network_warning();
 // For a Pacemaker without the agents of diskhb. `cause` may be empty.

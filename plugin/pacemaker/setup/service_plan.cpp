@@ -149,6 +149,10 @@ void describe_services(const plan::plan_facts& input, const config::path_rules& 
         plan.price.emplace_back(
             R"(If other services must fail over, set services = "close" in diskhb.toml.)");
     }
+    if (plan.new_conf != input.conf_text && ring::is_first_setup(input)) {
+        std::ranges::transform(ping_warnings(input.pacemaker.cib), std::back_inserter(plan.notes),
+                               &finding::line);
+    }
     if (input.pacemaker.runs && !input.wish.is_repair() && !input.wish.without_agents &&
         does_without_agents(input)) {
         plan.notes.push_back(

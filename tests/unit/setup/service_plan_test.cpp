@@ -51,6 +51,15 @@ std::string words_of(const plan::plan_facts& input) {
     return fmt::format("{}\n{}", fmt::join(plan.price, "\n"), fmt::join(plan.notes, "\n"));
 }
 
+TEST(first_plan, warns_of_a_ping_rule_with_a_short_dampening) {
+    auto input = new_cluster();
+    input.pacemaker.cib =
+        "<cib><configuration><resources><primitive id='gw' provider='pacemaker' type='ping'>"
+        "<operations><op name='monitor' interval='10s'/></operations></primitive></resources>"
+        "<constraints><rule score-attribute='pingd'/></constraints></configuration></cib>";
+    EXPECT_THAT(words_of(input), HasSubstr("crm_resource -r gw -p dampen -v 15s"));
+}
+
 std::string obstacle_of(const plan::plan_facts& input) {
     try {
         const auto obstacles = setup::plan_for(input).obstacles;

@@ -51,5 +51,51 @@ TEST(pair_warning, is_for_two_nodes_that_need_each_other) {
     }
 }
 
+std::string pair_of(const std::string& name, const std::string& value) {
+    return "<instance_attributes><nvpair name='" + name + "' value='" + value +
+           "'/></instance_attributes>";
+}
+
+std::vector<finding> of_ping(const std::string& interval, const std::string& own = "",
+                             const std::string& of_clone = "",
+                             const std::string& rule = "<expression attribute='pingd'/>") {
+    return ping_warnings("<cib><configuration><resources><clone>" + of_clone +
+                         "<primitive id='gw' provider='pacemaker' type='ping'>" + own +
+                         "<operations><op name='monitor' interval='" + interval +
+                         "'/></operations></primitive></clone></resources><constraints>" + rule +
+                         "</constraints></configuration></cib>");
+}
+
+TEST(ping_warnings, name_the_dampening_that_the_defaults_lack) {
+    const auto found = of_ping("10s");
+    ASSERT_EQ(found.size(), 1U);
+    EXPECT_THAT(found[0].text, testing::HasSubstr("gw has dampen=5s and a monitor every 10 s"));
+    EXPECT_EQ(found[0].fix, "run crm_resource -r gw -p dampen -v 15s");
+    EXPECT_EQ(found[0].level(), protection::full);
+}
+
+TEST(ping_warnings, end_with_a_dampening_that_outlasts_the_interval_and_a_run) {
+    for (const char* const enough : {"15s", "15", "15000ms", "1min"}) {
+        EXPECT_EQ(of_ping("10", pair_of("dampen", enough)).size(), 0U) << enough;
+    }
+    EXPECT_EQ(of_ping("10", pair_of("dampen", "11s")).size(), 1U);
+    EXPECT_EQ(of_ping("1m", pair_of("dampen", "30s")).size(), 1U);
+    EXPECT_EQ(of_ping("10s", "", pair_of("dampen", "15s")).size(), 0U);
+    EXPECT_EQ(of_ping("10s", pair_of("dampen", "0"), pair_of("dampen", "15s")).size(), 1U);
+}
+
+TEST(ping_warnings, need_a_rule_that_reads_the_attribute) {
+    EXPECT_EQ(of_ping("10s", "", "", "").size(), 0U);
+    EXPECT_EQ(of_ping("10s", pair_of("name", "up")).size(), 0U);
+    EXPECT_EQ(of_ping("10s", pair_of("name", "up"), "", "<rule score-attribute='up'/>").size(), 1U);
+}
+
+TEST(ping_warnings, guess_no_value) {
+    EXPECT_EQ(ping_warnings("").size(), 0U);
+    EXPECT_EQ(of_ping("PT10S").size(), 0U);
+    EXPECT_EQ(of_ping("10s", pair_of("dampen", "99999999999999999999")).size(), 0U);
+    EXPECT_EQ(of_ping("10s", "<instance_attributes id-ref='shared'/>").size(), 0U);
+}
+
 }  // namespace
 }  // namespace diskhb::pacemaker::warnings_tests
