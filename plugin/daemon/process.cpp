@@ -30,6 +30,7 @@
 #include "base/content_of.hpp"
 #include "base/printable.hpp"
 #include "plugin/config/cluster_config.hpp"
+#include "plugin/daemon/capabilities.hpp"
 #include "plugin/daemon/limitations.hpp"
 #include "plugin/daemon/maintenance.hpp"
 
@@ -138,7 +139,9 @@ void keep_memory(spdlog::logger& log) {
 }
 
 void become_io_flusher(spdlog::logger& log) {
-    if (prctl(PR_SET_IO_FLUSHER, 1UL, 0UL, 0UL, 0UL) != 0) {
+    // After maintenance, the process still has the state, but not the capability to set it.
+    if (!is_io_flusher(content_of("/proc/self/stat")) &&
+        prctl(PR_SET_IO_FLUSHER, 1UL, 0UL, 0UL, 0UL) != 0) {
         do_without(log,
                    fmt::format("cannot set PR_SET_IO_FLUSHER: {}; if DRBD or a cluster file system "
                                "uses the ring, a "

@@ -8,6 +8,7 @@
 #include "device/key_file.hpp"
 #include "plugin/config/ring_config.hpp"
 #include "plugin/config/tuning_config.hpp"
+#include "plugin/daemon/capabilities.hpp"
 #include "plugin/daemon/log_level.hpp"
 #include "plugin/daemon/process.hpp"
 #include "plugin/daemon/program.hpp"
@@ -112,6 +113,7 @@ int run(const program_options& chosen) {
     if (!config->peers.ring.empty()) {
         become_io_flusher(*log);
     }
+    give_up_capability(CAP_SYS_RESOURCE);
     if (config->realtime) {
         become_realtime(*log);
     }
