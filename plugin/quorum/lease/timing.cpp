@@ -282,12 +282,15 @@ std::optional<std::string> check_votes(mode which, unsigned nodes, unsigned vote
         return std::nullopt;
     }
     const bool breaks_ties = which == mode::tie_breaker;
-    return fmt::format("mode {} with {} nodes needs quorum.device.votes = {}, not {}: {}; {}",
+    // The mode is also the default of a missing key, so the votes may be what the owner wants.
+    const bool suits_ties = !breaks_ties && votes == 1 && nodes % 2 == 0;
+    return fmt::format("mode {} with {} nodes needs quorum.device.votes = {}, not {}: {}; {}{}",
                        name_of(which), nodes, breaks_ties ? 1 : right, votes,
                        votes >= nodes  ? "even all nodes together need diskhb-quorumd"
                        : votes > right ? "a majority needs the disk"
                                        : "fewer nodes may fail than in this mode",
-                       run_setup_text);
+                       run_setup_text,
+                       suits_ties ? ", with --quorum=tie-breaker to keep the one vote" : "");
 }
 
 }  // namespace diskhb::quorumd

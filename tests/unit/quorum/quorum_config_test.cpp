@@ -242,6 +242,16 @@ TEST(quorum_config, starts_with_votes_that_do_not_fit_the_mode_and_suggests_vali
                 HasSubstr("needs quorum.device.votes = 1, not 3"));
 }
 
+// The mode is part of the set that each block states. A node that took it from the votes would
+// exit beside one of version 0.7.0 with the same files.
+TEST(quorum_config, takes_no_missing_mode_from_the_votes_but_reports_the_misfit) {
+    const auto config = parse(smallest, replaced(four_nodes, "votes: 3", "votes: 1"), "");
+    EXPECT_EQ(config.how, mode::last_man_standing);
+    const finding misfit = check(config).at(0);
+    EXPECT_EQ(misfit.level(), protection::degraded);
+    EXPECT_THAT(misfit.text, HasSubstr("with --quorum=tie-breaker to keep the one vote"));
+}
+
 TEST(quorum_config, refuses_expected_votes_that_make_a_minority_quorate) {
     EXPECT_THAT(
         refusal_with("    device {", "    expected_votes: 3\n    device {"),
