@@ -19,6 +19,8 @@ void frame_exchange::send(int interface_index, std::uint32_t call_sign,
     if (const auto found = trunks_.find(interface_index); found != trunks_.end()) {
         trunk& own = found->second;
         own.idle_steps = 0;
+        // Each VLAN gets a frame at each step, also after a proof. The other node needs 14 of 20
+        // steps, and must notice a loss in 4, since Corosync's timers begin only then.
         for (const std::uint16_t vlan_id : own.hearing.called()) {
             if (vlan_id != own.own_vlan_id) {
                 own.socket.send({vlan_id, call_sign});

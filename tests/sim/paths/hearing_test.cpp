@@ -60,6 +60,37 @@ TEST_F(split_network, remembers_pings_whose_replies_have_gone_into_the_ring) {
     EXPECT_FALSE(run(100, {frame}));
 }
 
+// The other node has been heard for 2 s in the VLANs 30 and 40.
+class proven_vlans : public split_network {
+  protected:
+    void SetUp() override { ASSERT_TRUE(stays_heard("++++++++++++++++++++", false)); }
+
+    // A step for each sign, in which VLAN 40 passes a frame (+) or none (-).
+    bool stays_heard(std::string_view steps, bool throughout = true) {
+        bool is_heard = true;
+        for (const char step : steps) {
+            bool is_whole = vlans_.take({30, frame.token});
+            is_whole |= step == '+' && vlans_.take({40, frame.token});
+            const bool now = is_whole ? run(1, {frame}) : run(1, {});
+            is_heard = now && (is_heard || !throughout);
+        }
+        return is_heard;
+    }
+
+  private:
+    sensor::vlan_hearing vlans_{{30, 40}};
+};
+
+TEST_F(proven_vlans, are_lost_after_four_steps_without_a_frame_in_one) {
+    EXPECT_TRUE(stays_heard("---"));
+    EXPECT_FALSE(stays_heard("-"));
+}
+
+TEST_F(proven_vlans, need_seven_frames_a_second_in_each) {
+    EXPECT_TRUE(stays_heard("++-++-++-+++-++-++-+++-++-++-+"));
+    EXPECT_FALSE(stays_heard("-+-++-++-+"));
+}
+
 TEST(guests_vlans, must_all_pass_a_node_again_and_again) {
     sensor::vlan_hearing hearing({30, 40});
     EXPECT_FALSE(hearing.take({1, 4711}));
