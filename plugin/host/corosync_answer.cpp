@@ -138,22 +138,19 @@ bool ask_quorate() {
 }
 
 std::string refusal_of_corosync(const std::string& conf_text) {
-    // Only root may read the key.
-    const char* const without_key =
-        geteuid() == 0 ? "" : "\ntotem {\ncrypto_cipher: none\ncrypto_hash: none\n}";
+    // Only root may read the key, and Corosync 3.2 may refuse a file without one.
+    if (geteuid() != 0) {
+        return "";
+    }
     // Corosync logs errors wherever the file specifies, so direct them to stderr. Its last line,
     // "exiting normally", must not appear in the log of the running Corosync.
-    const auto done =
-        daemon::run_one({{"corosync", "-t", "-c", "/dev/stdin"},
-                         conf_text + without_key +
-                             "\nlogging {\n    to_stderr: yes\nto_logfile: no\nto_syslog: no\n}\n"},
-                        std::chrono::seconds(20));
+    const auto done = daemon::run_one(
+        {{"corosync", "-t", "-c", "/dev/stdin"},
+         conf_text + "\nlogging {\n    to_stderr: yes\nto_logfile: no\nto_syslog: no\n}\n"},
+        std::chrono::seconds(20));
     constexpr int not_run = 126;  // and above; see timeout(1)
     if (done.exit_code.value_or(not_run) >= not_run) {
         throw setup_error(exit_failed, "corosync -t: " + done.problem);
-    }
-    if (geteuid() != 0 && done.errors.contains("Permission denied")) {
-        throw setup_error(exit_permission, "only root can have Corosync test its configuration");
     }
     // The reason is in a line such as "parse error in config: ..." or "parser error: FILE:28: ...".
     // Otherwise it is the first error, since the last only gives the exit code.

@@ -26,8 +26,8 @@ bool ask_quorate();
 // Like ask_corosync().
 control::values_in_force ask_values();
 
-// Why Corosync would reject this corosync.conf (corosync(8), -t); empty if it would not. Throws
-// setup_error if that cannot be found out.
+// Why Corosync would reject this corosync.conf (corosync(8), -t); empty if it would not, and
+// without root, which the test needs. Throws setup_error if Corosync cannot be run.
 std::string refusal_of_corosync(const std::string& conf_text);
 
 // The exit code and the message for a failed connection to Corosync.

@@ -82,7 +82,7 @@ set(threaded_engine
 set(threaded
     base/realtime_thread_test.cpp
     channel/channel_test.cpp channel/greeting_test.cpp
-    host/file_test.cpp daemon/capabilities_test.cpp
+    host/file_test.cpp host/corosync_answer_test.cpp daemon/capabilities_test.cpp
     volume/volume_meter_test.cpp
     control/copy_now_test.cpp
     copy/copy_job_test.cpp
