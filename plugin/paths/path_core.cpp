@@ -415,7 +415,7 @@ void path_core::name_partners() {
             std::ranges::contains(corosync_.members, node_id)) {
             outcome_.partners.insert(node_id);
         }
-        if (choice.is_shut && choice.gate != notes::ring_gate::suspended) {
+        if (choice.is_shut) {
             outcome_.shut_out.insert(node_id);
         }
     }

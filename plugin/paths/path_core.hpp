@@ -52,7 +52,7 @@ struct path_outcome {
     network_outlook outlook;
     carrier_facts carrier;             // as read
     std::set<std::uint32_t> partners;  // the other members that the relay may use
-    // The nodes to which the ring has closed for good, so that it passes no traffic of theirs.
+    // The ring drops the other traffic of these nodes, and `peers` leaves it on the network.
     std::set<std::uint32_t> shut_out;
     bool asks_corosync = false;
     // These two have lasted long enough to be reported.

@@ -94,11 +94,6 @@ std::set<std::uint32_t> path_service::partners() const {
     return partners_;
 }
 
-std::set<std::uint32_t> path_service::shut_out() const {
-    const std::lock_guard lock(mutex_);
-    return shut_out_;
-}
-
 void path_service::take_uncarried(std::string why) {
     const std::lock_guard lock(mutex_);
     uncarried_ = std::move(why);
@@ -144,7 +139,6 @@ void path_service::step() {
     manager_.publish(outcome.outlook);
     lock.lock();
     partners_ = outcome.partners;
-    shut_out_ = outcome.shut_out;
     lock.unlock();
 
     tell(outcome.input, peers, *own);
@@ -220,7 +214,7 @@ void path_service::apply() {
         for (const auto& [node_id, choice] : decision_.peers) {
             each->packets().stand_back_from(node_id, !decision_.passes_corosync_to(node_id));
             each->packets().keep_link_to(node_id, choice.keeps_link);
-            each->packets().shut_out(node_id, choice.is_shut);
+            each->packets().shut_out(node_id, core_.outcome().shut_out.contains(node_id));
         }
     }
 }

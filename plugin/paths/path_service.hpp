@@ -58,8 +58,6 @@ class path_service {
     control::paths_status report() const;
     // The other members that the relay may use.
     std::set<std::uint32_t> partners() const;
-    // The nodes to which the ring has closed for good, so that it passes no traffic of theirs.
-    std::set<std::uint32_t> shut_out() const;
     ringd::link_monitor::answer corosync() const { return corosync_.latest(); }
 
   private:
@@ -115,11 +113,10 @@ class path_service {
     nanoseconds renew_at_{0};
     std::string record_error_;
 
-    mutable std::mutex mutex_;  // guards the next six
+    mutable std::mutex mutex_;  // guards the next five
     std::set<net::ip_address> carried_;
     std::vector<control::relayed_port_status> relayed_;
     std::string uncarried_;
-    std::set<std::uint32_t> shut_out_;
     std::set<std::uint32_t> partners_;
     control::paths_status status_;
 

@@ -33,7 +33,7 @@ void step_path(carried_path& state, const ringd::peer_facts& facts, peer_carrier
     }
     // The probes go on for a node that is shut out, so that the choice knows what an open ring
     // would carry, and so that the other node does not suspect a firewall.
-    state.uses_ring = actions.use_ring && state.filters.opens.empty();
+    state.uses_ring = actions.use_ring && state.is_allowed();
     const bool wants_ring = state.uses_ring && !state.is_shut_out;
     todo.has_to_route |= std::exchange(state.wants_ring, wants_ring) != wants_ring;
 }
@@ -124,6 +124,8 @@ peer_carrier::actions peer_carrier::step(const carrier_input& input, time now) {
             facts.ring = view_by(*hearer->second);
         }
         state.is_shut_out = input.shut_out.contains(node_id);
+        const source_state source = subnets_.source_of(state.path);
+        todo.has_to_route |= std::exchange(state.source, source) != source;
         step_path(state, facts, now, todo);
     }
     ++steps_;
@@ -225,6 +227,10 @@ std::vector<const carried_path*> peer_carrier::take_routes(
     std::vector<const carried_path*> changed;
     for (auto& [address, state] : paths_) {
         const std::string former = std::exchange(state.route_error, error_of(state.path));
+        // A route that is only withheld has not been mended, and must not open the ring again.
+        if (state.is_shut_out && state.uses_ring && state.route_error.empty()) {
+            state.route_error = former;
+        }
         const bool is_on_ring = state.wants_ring && state.route_error.empty();
         const bool has_changed = std::exchange(state.is_on_ring, is_on_ring) != is_on_ring;
         if (has_changed) {
@@ -254,7 +260,7 @@ peer_carrier::probe_actions peer_carrier::take_probe(std::uint32_t from,
                                                      const ringd::peer_probe& probe, time now) {
     subnets_.take_ring_probe(from, probe);
     carried_path* const state = find(probe);
-    if (state == nullptr || state->path.node_id != from || !state->filters.opens.empty()) {
+    if (state == nullptr || state->path.node_id != from || !state->is_allowed()) {
         return {};
     }
     // Without a route, the reverse-path filter would drop the test, and the network is lost anyway.
@@ -290,7 +296,8 @@ std::string peer_carrier::why_uncarried() const {
             continue;
         }
         auto why = state.obstacle();
-        if (why.empty() && !state.is_on_ring && !(state.is_shut_out && state.uses_ring)) {
+        const bool is_withheld = state.is_shut_out && state.uses_ring && state.route_error.empty();
+        if (why.empty() && !state.is_on_ring && !is_withheld) {
             why = why_off_ring(state);
         }
         if (!why.empty()) {
@@ -302,6 +309,11 @@ std::string peer_carrier::why_uncarried() const {
 }
 
 std::string peer_carrier::why_off_ring(const carried_path& state) const {
+    if (state.source == source_state::missing) {
+        return fmt::format(
+            "this host lacks its address {}; check its lease of DHCP and its network settings",
+            net::to_string(state.path.source));
+    }
     if (!state.route_error.empty()) {
         return state.route_error;
     }

@@ -34,17 +34,22 @@ struct carried_path {
     std::array<std::optional<ringd::peer_probe>, 2> injected{};
     sensor::network_finding found{};
     filter_verdict filters{};
+    source_state source = source_state::unknown;
     std::size_t ring = 0;  // the best one to the node, as of the last hearers
     bool is_shut_out = false;
     bool uses_ring = false;  // by the policy, even if the node is shut out
     bool wants_ring = false;
-    bool is_on_ring = false;  // the kernel has its route
-    std::string route_error{};
+    bool is_on_ring = false;    // the kernel has its route
+    std::string route_error{};  // while the node is shut out, the last one
     std::uint64_t changes = 0;
     std::chrono::nanoseconds since{0};
 
     // What the host's filters have against the ring; usually empty.
     std::string obstacle() const;
+    // Whether this node may send and accept its traffic over the ring.
+    bool is_allowed() const noexcept {
+        return filters.opens.empty() && source != source_state::missing;
+    }
 };
 
 class peer_carrier {

@@ -94,14 +94,9 @@ firewall::kernel_wish peer_routes::wish_for(need wanted) {
     firewall::kernel_wish wish{.accepting = {wanted.interface_index}, .routes = routes_for(wanted)};
     // A network manager removes the addresses of an interface that has lost its carrier, and the
     // kernel then neither sends nor accepts their packets. And a rule that masquerades takes the
-    // address of the outgoing interface. An entry of peer_addresses that this host has never had
-    // may be a mistake, and another host's. Floating addresses are left to the cluster manager.
-    for (const auto& path : wanted.on_ring) {
-        const firewall::held_address held{wanted.interface_index, path.source};
-        if ((path.link || path.origin == path_origin::found || homes_.contains(path.source)) &&
-            !std::ranges::contains(wish.addresses, held)) {
-            wish.addresses.push_back(held);
-        }
+    // address of the outgoing interface. Floating addresses are left to the cluster manager.
+    for (const auto& source : wanted.held) {
+        wish.addresses.push_back({wanted.interface_index, source});
     }
     if (!wanted.on_ring.empty()) {
         // The addresses of a found subnet talk only to each other.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // What `peers` wants in the kernel: a routing table with a host route for each address that uses
 // the ring, and the rules that lead to this table while it has a route. Meanwhile, the ring's
-// interface holds an address of this node that has gone with its carrier. Routes and addresses
+// interface holds the sources of these routes, as far as own_sources allows. Routes and addresses
 // disappear with the process, because their interface does; the rules then have no effect. Main
 // thread only.
 #pragma once
@@ -29,7 +29,8 @@ class peer_routes {
         std::set<std::uint16_t> network_ports;
         int interface_index = 0;  // of the ring's route interface
         std::uint32_t mtu_bytes = 0;
-        floating_map floating{};  // of the other nodes
+        floating_map floating{};           // of the other nodes
+        std::set<net::ip_address> held{};  // among the sources of `on_ring`
     };
 
     // Only reads from `kernel`.

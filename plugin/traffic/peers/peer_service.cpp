@@ -131,8 +131,14 @@ traffic::carrier_input peer_service::read() {
     traffic::carrier_input input{
         sensor_.latest(),
         {},
-        choice_.shut_out(),
+        {},
         {scope_job_.take(), scope_job_.is_running(), filter_job_.take(), filter_job_.is_running()}};
+    // The value by which the ring drops packets, so that no route leads them there.
+    for (const auto& [address, state] : carrier_.paths()) {
+        if (ring_.ring().packets().shuts_out(state.path.node_id)) {
+            input.shut_out.insert(state.path.node_id);
+        }
+    }
     if (arp_) {
         input.subnets.arp_answers = arp_->answers();
     }
@@ -279,10 +285,13 @@ void peer_service::want_routes() {
     wanted.network_ports.merge(std::set(sensor_.latest().peers->corosync.ports));
     wanted.floating = claims_.granted(wanted.all, config_.cluster_addresses, peers_now());
     for (const auto& [address, state] : carrier_.paths()) {
-        if (!state.filters.opens.empty()) {
+        if (!state.is_allowed()) {
             std::erase(wanted.all, state.path);
         } else if (state.wants_ring) {
             wanted.on_ring.push_back(state.path);
+            if (traffic::may_hold(state.source)) {
+                wanted.held.insert(state.path.source);
+            }
         }
     }
     auto wish = routes_.wish_for(wanted);
@@ -334,8 +343,8 @@ void peer_service::log_change(const traffic::carried_path& state) {
 }
 
 std::string peer_service::error_of(const traffic::carried_path& state) const {
-    if (!state.route_error.empty()) {
-        return state.route_error;
+    if (state.source == traffic::source_state::missing || !state.route_error.empty()) {
+        return carrier_.why_off_ring(state);
     }
     if (state.found.error.empty() && state.policy.ban() != ring_ban::none && !state.is_on_ring &&
         !state.policy.network_answers()) {

@@ -51,6 +51,7 @@ subnet_actions subnet_watch::step(const sensor::snapshot& seen, const subnet_inp
     if (!host_) {
         return todo;
     }
+    has_new_sources_ |= sources_.step();
     const bool had_unknown_tunnel = scope_ && !scope_->unknown_tunnel.empty();
     const bool had_scope = scope_.has_value();
     follow_scope(input, todo);
@@ -87,6 +88,7 @@ void subnet_watch::look_at_host() {
     if (host_ && scope_) {
         own_.take(*host_, sources, scope_->left_out);
     }
+    follow_sources(sources);
     std::erase_if(interfaces_, [&](const auto& each) { return !sources.contains(each.first); });
     for (const auto& each : host_ ? host_->addresses : std::vector<net::interface_address>()) {
         around.local.insert(each.address);
@@ -106,6 +108,24 @@ void subnet_watch::look_at_host() {
     if (const subnet_list list = own_.list(); std::exchange(told_, list) != list) {
         shared_.tell_all();
     }
+}
+
+// `all`: the configured ones.
+void subnet_watch::follow_sources(std::set<net::ip_address> all) {
+    if (!host_) {
+        return;
+    }
+    std::set<net::ip_address> of_links;
+    for (const ringd::peer_path& path : config_.peers.paths) {
+        if (path.link) {
+            of_links.insert(path.source);
+        }
+    }
+    for (const own_subnet& each : own_.all()) {
+        all.insert(each.entry.address);
+    }
+    sources_.take(*host_, all, of_links);
+    has_new_sources_ = true;
 }
 
 void subnet_watch::follow_probes(const sensor::snapshot& seen) {
@@ -294,7 +314,7 @@ std::string subnet_watch::text_of(const ringd::peer_path& path) const {
         path.node_id, path.name.empty() ? "-" : path.name, net::to_string(path.address));
 }
 
-// Lines of "own ADDRESS BITS INTERFACE" and of "probe|arp ADDRESS NODE SOURCE".
+// Lines of "own ADDRESS BITS INTERFACE", of "probe|arp ADDRESS NODE SOURCE", and of own_sources.
 void subnet_watch::remember(const std::string& record) {
     std::istringstream words(record);
     std::string kind;
@@ -308,6 +328,10 @@ void subnet_watch::remember(const std::string& record) {
         }
         if (kind == "own") {
             own_.remember({*address, static_cast<std::uint8_t>(std::min(number, 255U))}, last);
+        } else if (kind == "home") {
+            sources_.remember_home(*address, last);
+        } else if (kind == "gone") {
+            sources_.remember_gone(*address);
         } else if (source && source->family == address->family) {
             shared_.remember(*address, {number, *source,
                                         kind == "probe" ? subnet_proof::probe : subnet_proof::arp});
@@ -316,10 +340,12 @@ void subnet_watch::remember(const std::string& record) {
 }
 
 std::optional<std::string> subnet_watch::new_record() {
-    if (std::exchange(written_revision_, shared_.revision()) == shared_.revision()) {
+    const bool has_new_pairs =
+        std::exchange(written_revision_, shared_.revision()) != shared_.revision();
+    if (!std::exchange(has_new_sources_, false) && !has_new_pairs) {
         return std::nullopt;
     }
-    std::string text;
+    std::string text = sources_.record();
     for (const own_subnet& each : own_.all()) {
         text += fmt::format("own {} {} {}\n", net::to_string(each.entry.address),
                             each.entry.prefix_bits, each.interface);

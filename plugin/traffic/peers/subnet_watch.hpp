@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Finds the further subnets that `peers` covers, and what keeps the ring from carrying one. Gives
-// own_subnets and shared_subnets their input, and says when the host must be surveyed. A pure state
-// machine, which counts steps of 100 ms; not thread-safe.
+// own_subnets, own_sources and shared_subnets their input, and says when the host must be surveyed.
+// A pure state machine, which counts steps of 100 ms; not thread-safe.
 #pragma once
 
 #include "plugin/config/ring_config.hpp"
 #include "plugin/net/neighbour_packet.hpp"
 #include "plugin/sensor/snapshot.hpp"
+#include "plugin/traffic/peers/own_sources.hpp"
 #include "plugin/traffic/peers/shared_subnets.hpp"
 #include "plugin/traffic/peers/subnet_survey.hpp"
 
@@ -60,6 +61,9 @@ class subnet_watch {
     // Those that are found, and the candidates.
     const std::vector<ringd::peer_path>& paths() const;
     filter_verdict verdict_on(const ringd::peer_path& path) const;
+    source_state source_of(const ringd::peer_path& path) const {
+        return sources_.state_of(path.source);
+    }
     // The subnets that paths() does not cover although the nodes may share them, in words: those
     // that look lost now, or all.
     std::vector<std::string> uncovered(bool only_lost) const;
@@ -68,6 +72,7 @@ class subnet_watch {
 
   private:
     void look_at_host();
+    void follow_sources(std::set<net::ip_address> all);
     void follow_probes(const sensor::snapshot& seen);
     void guess_subnets(const sensor::snapshot& seen);
     void ask_by_arp(const std::vector<net::ip_address>& addresses, const subnet_input& input,
@@ -84,6 +89,7 @@ class subnet_watch {
     const ringd::daemon_config& config_;
     std::shared_ptr<const net::host_network> host_;
     own_subnets own_;
+    own_sources sources_;
     shared_subnets shared_;
     subnet_list told_;
     std::set<std::uint32_t> beating_;
@@ -99,6 +105,7 @@ class subnet_watch {
     unsigned filters_age_;
     bool has_new_doubt_ = false;
     std::string written_;
+    bool has_new_sources_ = false;  // perhaps, since then
     // These follow shared_subnets::revision().
     std::uint64_t written_revision_ = 0;
     mutable std::uint64_t paths_revision_ = 0;

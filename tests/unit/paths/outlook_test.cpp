@@ -179,5 +179,19 @@ TEST(path_core, sees_a_restart_of_corosync_that_no_answer_shows) {
     EXPECT_TRUE(has_corosync_after(1));
 }
 
+TEST(path_core, shuts_a_node_out_from_the_moment_that_its_gate_is_suspended) {
+    const std::vector<ring_reading> rings;
+    const sensor::own_states own;
+    path_core core(rings);
+    path_decision decision;
+    decision.peers[2].holds_back = true;
+    decision.peers[3].gate = notes::ring_gate::suspended;
+    decision.peers[4].gate = notes::ring_gate::closed;
+    decision.peers[3].is_shut = decision.peers[4].is_shut = true;
+    core.look({}, true, 1s);
+    core.decide({{}, own}, [&](auto&&...) -> const path_decision& { return decision; });
+    EXPECT_THAT(core.outcome().shut_out, ElementsAre(3U, 4U));
+}
+
 }  // namespace
 }  // namespace diskhb::paths::outlook_tests

@@ -289,6 +289,66 @@ TEST(found_subnet_test, reads_the_ends_of_a_tunnel) {
                 ElementsAre(ip("10.1.0.2")));
 }
 
+class own_sources_test : public testing::Test {
+  protected:
+    own_sources_test() {
+        host_.links = {{1, true, true, 1500, 0, "", "eth0", 0, 0, net::mac_address{2}}};
+    }
+    source_state see(bool has_address, bool has_carrier) {
+        host_.addresses.assign(has_address ? 1 : 0, {1, "eth0", own_, 24});
+        host_.links[0].has_carrier = has_carrier;
+        sources_.take(host_, {own_, listed_}, {own_});
+        return sources_.state_of(own_);
+    }
+    source_state after(unsigned steps) {
+        for (; steps > 0; --steps) {
+            sources_.step();
+        }
+        return sources_.state_of(own_);
+    }
+
+    const net::ip_address own_ = ip("192.0.2.1");
+    const net::ip_address listed_ = ip("10.8.0.1");
+    net::host_ports host_;
+    own_sources sources_;
+};
+
+TEST_F(own_sources_test, gives_up_an_address_that_leaves_an_interface_with_a_carrier) {
+    EXPECT_FALSE(may_hold(sources_.state_of(own_)));
+    EXPECT_TRUE(may_hold(see(true, true)));
+    EXPECT_EQ(see(false, true), source_state::missing);
+    EXPECT_FALSE(may_hold(sources_.state_of(own_)));
+    EXPECT_EQ(see(false, false), source_state::missing);
+    EXPECT_EQ(see(true, false), source_state::present);
+}
+
+TEST_F(own_sources_test, holds_an_address_until_shortly_after_its_carrier_has_returned) {
+    see(true, true);
+    EXPECT_TRUE(may_hold(see(false, false)));
+    EXPECT_EQ(after(10 * own_sources::await_for), source_state::unplugged);
+    see(false, true);
+    EXPECT_EQ(after(own_sources::await_for - 1), source_state::unplugged);
+    see(false, true);
+    EXPECT_EQ(after(1), source_state::missing);
+    EXPECT_EQ(see(false, false), source_state::missing);
+}
+
+TEST_F(own_sources_test, looks_for_the_carrier_below_a_bridge) {
+    host_.links[0].kind = "bridge";
+    host_.links.push_back({2, true, true, 1500, 0, "tun", "tap0", 1});
+    host_.links.push_back({3, true, false, 1500, 0, "", "eno1", 1});
+    see(true, true);
+    EXPECT_EQ(see(false, true), source_state::unplugged);
+}
+
+TEST_F(own_sources_test, holds_only_an_address_of_the_nodelist_after_a_boot_without_a_carrier) {
+    EXPECT_EQ(see(false, true), source_state::missing);
+    EXPECT_EQ(see(false, false), source_state::unplugged);
+    EXPECT_EQ(sources_.state_of(listed_), source_state::missing);
+    host_.links.push_back({2, true, true, 1500, 0, "", "eth1", 0, 0, net::mac_address{4}});
+    EXPECT_EQ(see(false, false), source_state::missing);
+}
+
 // Node 1, with a link of Corosync and a second subnet to node 2, which the test plays.
 class peer_carrier_test : public testing::Test {
   protected:
@@ -365,6 +425,20 @@ class peer_carrier_test : public testing::Test {
         lost_ = std::move(addresses);
         run(20);
     }
+    void remove_first_address(bool has_carrier) {
+        auto host = std::make_shared<net::host_network>(*own_->tables);
+        std::erase_if(host->addresses, [](const auto& each) { return each.interface == "eth0"; });
+        host->links.resize(1);
+        host->links.push_back(
+            {1, true, has_carrier, 1500, 0, "", "eth0", 0, 0, net::mac_address{4}});
+        own_->tables = host;
+    }
+    void restart() {
+        config_ = two_nodes();
+        peers_->addresses.clear();
+        carrier_.emplace(config_, 8, record_).take_config();
+        run(30);
+    }
     bool is_carried(const net::ip_address& address) const {
         return carrier_->paths().at(address).is_on_ring;
     }
@@ -439,6 +513,30 @@ TEST_F(peer_carrier_test, tells_of_a_shut_ring_what_it_would_carry) {
     EXPECT_TRUE(is_carried(first_));
 }
 
+TEST_F(peer_carrier_test, takes_its_routes_from_a_ring_that_shuts_without_spoiling_a_proof) {
+    lose({first_});
+    for (const bool is_shut : {true, false}) {
+        input_.shut_out = is_shut ? std::set{2U} : std::set<std::uint32_t>();
+        for (int step = 0; step < 50; ++step) {
+            run(1);
+            ASSERT_EQ(is_carried(first_), !is_shut);
+            ASSERT_EQ(carrier_->why_uncarried(), "");
+        }
+    }
+}
+
+TEST_F(peer_carrier_test, keeps_the_error_of_a_route_while_the_ring_is_shut) {
+    route_error_ = "no route";
+    lose({first_});
+    input_.shut_out = {2};
+    route_error_.clear();
+    run(20);
+    EXPECT_THAT(carrier_->why_uncarried(), HasSubstr("no route"));
+    input_.shut_out.clear();
+    run(1);
+    EXPECT_EQ(carrier_->why_uncarried(), "");
+}
+
 TEST_F(peer_carrier_test, misses_no_subnet_of_a_dead_node) {
     has_peers_ = false;
     lose({first_});
@@ -481,11 +579,32 @@ TEST_F(peer_carrier_test, leaves_out_the_way_to_the_volume) {
 
 TEST_F(peer_carrier_test, carries_a_found_subnet_after_a_restart_in_the_fault) {
     lose({first_, second_});
-    config_ = two_nodes();
-    peers_->addresses.clear();
-    carrier_.emplace(config_, 8, record_).take_config();
-    run(30);
+    restart();
     EXPECT_TRUE(is_carried(second_));
+}
+
+TEST_F(peer_carrier_test, carries_nothing_from_or_to_an_address_whose_lease_has_ended) {
+    lose({first_});
+    remove_first_address(true);
+    run(1);
+    EXPECT_FALSE(is_carried(first_));
+    EXPECT_EQ(carrier_->take_probe(2, {false, first_, ip("192.0.2.1")}, now_).path, nullptr);
+    input_.shut_out = {2};
+    run(1);
+    EXPECT_THAT(carrier_->why_uncarried(), HasSubstr("this host lacks its address 192.0.2.1"));
+}
+
+TEST_F(peer_carrier_test, remembers_through_a_restart_how_an_address_has_gone) {
+    lose({first_});
+    remove_first_address(false);
+    restart();
+    EXPECT_TRUE(is_carried(first_));
+    remove_first_address(true);
+    restart();
+    EXPECT_FALSE(is_carried(first_));
+    remove_first_address(false);
+    restart();
+    EXPECT_FALSE(is_carried(first_));
 }
 
 TEST_F(peer_carrier_test, takes_the_first_ring_on_which_the_node_beats) {
