@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 target_sources(diskhb_status PRIVATE commands/drill_run.cpp commands/local_report.cpp commands/metrics.cpp
+    commands/harmless_messages.cpp commands/log_filter.cpp commands/message_pattern.cpp
     commands/report_archive.cpp commands/saved_decisions.cpp commands/secret_filter.cpp commands/since_option.cpp
     commands/top.cpp facts/cluster_survey.cpp facts/dlm.cpp facts/manager_survey.cpp facts/network_users.cpp
     facts/node_survey.cpp facts/protection_survey.cpp facts/start_survey.cpp findings/cluster_check.cpp

@@ -117,6 +117,12 @@ add_fuzz_targets(replay_parsers EDITS 30000
     SOURCES decision_fuzz.cpp
     PARSERS plugin/paths/replay/step_tape.cpp tests/sim/replay/decision_file.cpp)
 
+add_fuzz_targets(log_parsers EDITS 10000
+    TARGETS report_log
+    SOURCES log_fuzz.cpp
+    PARSERS plugin/status/commands/harmless_messages.cpp plugin/status/commands/log_filter.cpp
+        plugin/status/commands/message_pattern.cpp)
+
 add_fuzz_targets(conf_parsers EDITS 10000 DICTIONARY corosync.dict
     TARGETS corosync_conf conf_edit
     SOURCES conf_fuzz.cpp

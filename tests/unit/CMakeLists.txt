@@ -15,7 +15,7 @@ set(single_threaded
     text/version_text_test.cpp
     quorum/quorum_check_test.cpp quorum/quorum_report_test.cpp
     quorum/volume_change_test.cpp
-    status/report_test.cpp
+    status/log_filter_test.cpp status/report_test.cpp
     sites/copy_attributes_test.cpp
     volume/path_silence_test.cpp volume/slot_capture_test.cpp
     volume/slot_plan_test.cpp volume/slot_report_test.cpp volume/placement_test.cpp

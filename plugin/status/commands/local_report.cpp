@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <filesystem>
+#include <map>
 #include <set>
 #include <sstream>
 
@@ -14,6 +15,7 @@
 #include "plugin/config/host_list.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/state_file.hpp"
+#include "plugin/status/commands/log_filter.hpp"
 #include "plugin/status/commands/report_archive.hpp"
 #include "plugin/status/commands/saved_decisions.hpp"
 #include "plugin/status/commands/secret_filter.hpp"
@@ -81,8 +83,7 @@ class report_collector {
         }
         parts_.push_back(settings);
         for (auto& part : parts_) {
-            const auto text = part.text.value_or("");
-            part.text = part.name == "cib.xml" ? secrets_.apply_to_cib(text) : secrets_.apply(text);
+            part.text = without_secrets(part.name, part.text.value_or(""));
             part.problem = secrets_.apply(part.problem);
         }
         // The filter would damage them, and they hold no text of the user.
@@ -96,6 +97,16 @@ class report_collector {
 
   private:
     using word_list = std::vector<std::string>;
+
+    std::string without_secrets(const std::string& name, const std::string& text) const {
+        const auto log = logs_.find(name);
+        if (log == logs_.end()) {
+            return name == "cib.xml" ? secrets_.apply_to_cib(text) : secrets_.apply(text);
+        }
+        // Pacemaker's lines hold no value any more, while diskhb's may quote its settings.
+        const auto kept = harmless_log(log->second, text);
+        return log->second == log_source::pacemaker ? kept : secrets_.apply(kept);
+    }
 
     // The secrets in a file with a syntax error cannot be found, so such a file is left out.
     control::report_part read_settings() {
@@ -147,7 +158,9 @@ class report_collector {
     }
 
     // With --reverse, the limit keeps the newest lines.
-    void plan_journal(const std::string& name, unsigned lines, word_list matches) {
+    void plan_journal(const std::string& name, log_source source, unsigned lines,
+                      word_list matches) {
+        logs_[name] = source;
         matches.insert(matches.begin(), {"journalctl", "--output=short-iso-precise",
                                          fmt::format("--since=-{}h", options_.hours), "--reverse",
                                          fmt::format("--lines={}", lines)});
@@ -162,12 +175,17 @@ class report_collector {
         plan("network.txt",
              {"sh", "-c", "ip -s address && ip route show table all && ip rule && tc qdisc"});
         plan("disks.txt", {"lsblk", "--output", "NAME,MAJ:MIN,SIZE,RO,TYPE,TRAN,STATE,GROUP,MODE"});
-        plan_journal("journal.log", 20000, {"--unit=diskhb*", "--unit=corosync"});
+        // Of the units that run the owner's commands, not what comes by syslog(3): a hook may well
+        // call logger -t diskhb.
+        plan_journal("journal.log", log_source::daemons, 20000,
+                     {"--unit=diskhb*", "--unit=corosync", "--unit=sbd", "_TRANSPORT=journal",
+                      "_TRANSPORT=stdout", "+", "_SYSTEMD_UNIT=corosync.service",
+                      "_SYSTEMD_UNIT=sbd.service", "_SYSTEMD_UNIT=diskhb-drill.service"});
         // Not Pacemaker's own file, which has each change of the CIB with its passwords.
-        plan_journal("pacemaker.log", 20000, {"--unit=pacemaker", "--unit=sbd"});
+        plan_journal("pacemaker.log", log_source::pacemaker, 20000, {"--unit=pacemaker"});
         // A cluster without Pacemaker has a complete report too.
         plan("cib.xml", {"sh", "-c", "cibadmin --query --scope configuration 2>/dev/null || true"});
-        plan_journal("kernel.log", 2000, {"_TRANSPORT=kernel"});
+        plan_journal("kernel.log", log_source::kernel, 2000, {"_TRANSPORT=kernel"});
     }
 
     void plan_corosync() {
@@ -179,6 +197,7 @@ class report_collector {
             const auto conf = config::read_node_file(conf_path_);
             if (const auto log = conf.find("logging.logfile");
                 log && conf.find("logging.to_logfile") == "yes") {
+                logs_["corosync.log"] = log_source::corosync_file;
                 plan("corosync.log", {"tail", "--lines=20000", "--", *log});
             }
         } catch (const setup_error&) {
@@ -243,6 +262,7 @@ class report_collector {
     std::string conf_path_ = corosync_path_default;
     toml::table settings_;
     secret_filter secrets_;
+    std::map<std::string, log_source> logs_;  // by the name of the part
     std::set<std::string> volumes_;
     std::future<control::report_part> record_;  // it takes two seconds at most
     // One element for each call of plan().

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "plugin/pacemaker/cib/xml.hpp"
+#include "plugin/status/commands/message_pattern.hpp"
 
 namespace diskhb::cli {
 namespace {
@@ -54,6 +55,27 @@ std::size_t find_secret_value(std::string_view line) {
     return no_secret;
 }
 
+// diskhb quotes the last line of a hook or a copy command after the way in which it has ended.
+std::string without_quoted_output(std::string_view line) {
+    auto cut = no_secret;
+    for (const std::string_view end :
+         {"exit status #:", "terminated by signal #:", "killed after # ms:"}) {
+        const auto words = end.substr(0, end.find('#'));
+        for (auto at = line.find(words); at < cut; at = line.find(words, at + 1)) {
+            if (const auto length = match_start(end, line.substr(at))) {
+                cut = at + *length;
+            }
+        }
+    }
+    if (cut == no_secret) {
+        return std::string(line);
+    }
+    // A string of JSON stays one.
+    const bool is_json = match_start(" \"", line).has_value();
+    return fmt::format("{}{}{}{}", line.substr(0, cut), removal_mark, is_json ? "\"" : "",
+                       is_json && line.ends_with(',') ? "," : "");
+}
+
 }  // namespace
 
 std::string secret_filter::add_command(std::string_view command) {
@@ -81,12 +103,13 @@ std::size_t secret_filter::find_arguments(std::string_view line) const {
 std::string secret_filter::apply(std::string_view text) const {
     std::string clean;
     for (std::size_t at = 0; at < text.size();) {
-        const auto line = text.substr(at, text.find('\n', at) - at);
+        const auto whole = text.substr(at, text.find('\n', at) - at);
+        const auto line = without_quoted_output(whole);
         const auto secret = std::min(find_secret_value(line), find_arguments(line));
         clean += line.substr(0, secret);
         clean += secret == no_secret ? "" : removal_mark;
-        clean += text.substr(at + line.size(), 1);
-        at += line.size() + 1;
+        clean += text.substr(at + whole.size(), 1);
+        at += whole.size() + 1;
     }
     return clean;
 }

@@ -14,8 +14,9 @@ class secret_filter {
     // Declares the arguments of a configured command secret. Returns the command without them.
     std::string add_command(std::string_view command);
 
-    // Cuts each line at the value of a key, a password or a heuristic of corosync.conf, and at the
-    // arguments of a command from add_command().
+    // Cuts each line at the value of a key, a password or a heuristic of corosync.conf, at the
+    // arguments of a command from add_command(), and at the output of a command. It is not enough
+    // for the text of other programs: see harmless_log().
     std::string apply(std::string_view text) const;
     // Pacemaker's configuration without its free text, and with only those values that say how the
     // cluster reacts. Empty if it is no XML.

@@ -39,7 +39,8 @@ def support(lab, report):
     cib = parts["cib.xml"]["text"]
     report.check(all(each in cib for each in ('id="web-ip"', 'name="phrase" value="(removed)"', 'name="stonith-enabled" value="true"')), f"the CIB is {cib}")
     report.check(SECRET not in text, "the report has the secret")
-    report.check(all(f"--unit={unit}" in parts["pacemaker.log"]["source"] for unit in ("pacemaker", "sbd")), f"the logs are {parts['pacemaker.log']}")
+    report.check("--unit=pacemaker" in parts["pacemaker.log"]["source"], f"Pacemaker's log is {parts['pacemaker.log']}")
+    report.check("--unit=sbd" in parts["journal.log"]["source"], f"the daemons' log is {parts['journal.log']}")
 
 
 def pause(lab, report):

@@ -35,6 +35,15 @@ CIB = f"""<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epo
 <constraints><rsc_location id="d" rsc="web"><rule id="e" score="1"><expression id="f" attribute="pin" operation="eq" value="{SECRET}"/>
 </rule></rsc_location></constraints></configuration><status/></cib>"""
 
+# A stand-in, since the journal of these nodes knows no units.
+JOURNALCTL = f"""#!/bin/sh
+case "$*" in *--unit=pacemaker*) sed 's/^/2027-01-10T06:38:15.383282+00:00 n1 /' <<'END'
+pacemaker-controld[4]:  notice: Result of start operation for feed on n1: Error occurred (no login with {SECRET})
+anything(api)[9]: ERROR: api: su - api -c "nohup /opt/api --token={SECRET} &" could not be started
+pacemaker-fenced[5]:  warning: fence_apc_snmp[6] stderr: [ DEBUG: /usr/bin/snmpget -A '{SECRET}' ]
+END
+esac"""
+
 
 def prepare(lab):
     key = os.path.join(lab.dir, "key")
@@ -101,6 +110,16 @@ def with_cib(lab, report):
         holds(report, files, "n1/cib.xml", text)
 
 
+def with_agents(lab, report):
+    report.step("agents have logged their secrets")
+    node = lab.nodes[0]
+    node.run(["sh", "-ec", 'mkdir /run/agents; echo "$0" >/run/agents/journalctl; chmod +x /run/agents/journalctl', JOURNALCTL])
+    path = node.run(["printenv", "PATH"]).stdout.strip()
+    files = collect(lab, report, True, 30, f"PATH=/run/agents:{path}")
+    for text in ("operation for feed on n1: Error occurred (removed)", "not known to be harmless: 2 --"):
+        holds(report, files, "n1/pacemaker.log", text)
+
+
 def without_names(lab, report):
     report.step("the name of n2 does not resolve")
     node = lab.nodes[0]
@@ -150,6 +169,7 @@ def reports(lab, report):
     prepare(lab)
     healthy(lab, report)
     with_cib(lab, report)
+    with_agents(lab, report)
     without_names(lab, report)
     other_tools(lab, report)
     broken(lab, report)

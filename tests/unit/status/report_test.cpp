@@ -34,6 +34,17 @@ TEST(secret_filter, removes_the_arguments_of_commands_however_they_are_quoted) {
     EXPECT_EQ(secrets.apply("/bin/curl has failed"), "/bin/curl has failed");
 }
 
+TEST(secret_filter, removes_the_output_of_hooks_and_copy_commands) {
+    const secret_filter secrets;
+    for (const std::string end : {"exit status 3", "terminated by signal 9", "killed after 5 ms"}) {
+        EXPECT_EQ(secrets.apply("/bin/hook: " + end + ": tiger, exit status 1: no\nb"),
+                  "/bin/hook: " + end + ": (removed)\nb");
+        EXPECT_EQ(secrets.apply(R"(  "error": ")" + end + R"(: tiger",)"),
+                  R"(  "error": ")" + end + R"x(: (removed)",)x");
+        EXPECT_EQ(secrets.apply(end), end);
+    }
+}
+
 TEST(secret_filter, leaves_of_the_cib_only_what_says_how_the_cluster_reacts) {
     const auto clean = secret_filter().apply_to_cib(R"(<configuration>
       <!-- tiger --><?note tiger?>
