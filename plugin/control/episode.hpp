@@ -35,11 +35,13 @@ enum class episode_kind {
     fencing,           // of `node`, by `others`: from the request to the result
     // A further consequence.
     resources_stopped,  // by Pacemaker on `node`, during one of the faults
+    // A further action.
+    failures_cleaned,  // by diskhb-attributes on `node`
 };
 BOOST_DESCRIBE_ENUM(episode_kind, unknown, nic_failed, network_split, network_faulty, volume_lost,
                     daemon_silent, node_lost, links_down, quorum_lost, node_left, on_ring,
                     duplicates, peers_on_ring, relay, ring_closed, ring_stands_back, standby,
-                    fencing, resources_stopped)
+                    fencing, resources_stopped, failures_cleaned)
 
 enum class episode_reason {
     unknown,
@@ -100,7 +102,7 @@ struct episode {
     // network_faulty: its figure. volume_lost and a failed fencing: the error. standby, and
     // `deadline`: the resources that have not stopped. relay: why services cannot count on it.
     // `not_ours`: the program that has asked. node_lost: why the ring did not keep it.
-    // resources_stopped: their names.
+    // resources_stopped and failures_cleaned: the names of the resources.
     std::string detail{};
     std::int64_t began_ms = 0;
     std::optional<std::int64_t> ended_ms{};  // missing while it is in force

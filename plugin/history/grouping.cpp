@@ -48,7 +48,8 @@ class outage_scope {
     void add(const fact& next) {
         if (next.until_ms >= until_ms_ && next.has_ended(control::episode_end::unknown)) {
             add_nodes(broken_off_, next.involved());
-        } else if (next.until_ms > until_ms_ && next.kind != kind::fencing) {
+        } else if (next.until_ms > until_ms_ && next.kind != kind::fencing &&
+                   next.kind != kind::failures_cleaned) {
             broken_off_.clear();
         }
         until_ms_ = std::max(until_ms_, next.until_ms);
@@ -179,6 +180,7 @@ role role_of(kind what) {
         case kind::ring_stands_back:
         case kind::standby:
         case kind::fencing:
+        case kind::failures_cleaned:
             return role::action;
         case kind::links_down:
         case kind::quorum_lost:

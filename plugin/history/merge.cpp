@@ -527,6 +527,7 @@ merged_records merge(const std::vector<control::node_record>& records,
         const bool is_relay = each.kind == kind::relay;
         return std::tuple(subject(each), each.network, is_relay ? each.others : node_list(),
                           is_relay && each.detail.empty(),
+                          names_resources(each.kind) ? each.detail : "",
                           each.kind == kind::nic_failed ? each.reason : reason::unknown);
     };
     for (auto& run : runs_by(std::exchange(merged.facts, {}), roughly)) {

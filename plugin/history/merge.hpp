@@ -53,6 +53,10 @@ merged_records merge(const std::vector<control::node_record>& records,
 
 // Whether either end may tell it as `node`.
 bool is_between_nodes(kind what);
+// In its `detail`.
+inline bool names_resources(kind what) {
+    return what == kind::resources_stopped || what == kind::failures_cleaned;
+}
 
 bool has(const node_list& nodes, std::uint32_t node_id);
 void add_nodes(node_list& nodes, const node_list& more);

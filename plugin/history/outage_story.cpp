@@ -148,6 +148,9 @@ class story_writer {
                 return who(action) + " lost quorum";
             case kind::resources_stopped:
                 return fmt::format("Pacemaker stopped {} on {}", action.detail, who(action));
+            case kind::failures_cleaned:
+                return fmt::format("diskhb cleaned up the failures of {} on {}", action.detail,
+                                   who(action));
             case kind::unknown:
             case kind::nic_failed:
             case kind::network_split:
@@ -247,8 +250,8 @@ class story_writer {
         for (const bool of_services : {false, true}) {
             const auto parts_max = of_services ? parts.size() + deeds_max : deeds_max;
             for (const auto& each : topics_) {
-                const bool is_due = of_services == (each.kind == kind::quorum_lost ||
-                                                    each.kind == kind::resources_stopped);
+                const bool is_due =
+                    of_services == (each.kind == kind::quorum_lost || names_resources(each.kind));
                 add_once(parts, is_due && parts.size() <= parts_max ? deed_text(each) : "");
             }
         }
@@ -361,6 +364,8 @@ class story_writer {
             case kind::node_left:
             case kind::resources_stopped:
                 return deed_text(what);
+            case kind::failures_cleaned:
+                return deed_text(what) + ", from the time in which the ring carried that node";
             case kind::on_ring:
                 return fmt::format("the ring took over Corosync's traffic {}", between);
             case kind::duplicates:
@@ -448,6 +453,7 @@ class story_writer {
             case kind::relay:
             case kind::fencing:
             case kind::resources_stopped:
+            case kind::failures_cleaned:
                 break;
         }
         return {};
@@ -458,7 +464,7 @@ class story_writer {
         if (what.times > 1) {
             return fmt::format("; {} times, the last from {}{}", what.times,
                                clock_text(what.last_began_ms, what.began_ms),
-                               what.kind == kind::fencing || what.kind == kind::resources_stopped
+                               what.kind == kind::fencing || names_resources(what.kind)
                                    ? ""
                                    : ", each for up to " + length_text(what.at_most_ms));
         }

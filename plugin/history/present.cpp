@@ -268,6 +268,7 @@ class present_writer {
             case kind::peers_on_ring:
             case kind::fencing:
             case kind::resources_stopped:
+            case kind::failures_cleaned:
                 break;
         }
         return {};

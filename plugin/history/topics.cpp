@@ -59,7 +59,7 @@ std::vector<topic> fold_times(std::span<const fact> facts) {
     for (const auto& each : facts) {
         const bool is_relay = each.kind == kind::relay;
         const outcome result{each.kind == kind::fencing ? each.end : std::nullopt,
-                             is_relay || each.kind == kind::resources_stopped ? each.detail : "",
+                             is_relay || names_resources(each.kind) ? each.detail : "",
                              is_relay ? each.others : node_list()};
         const auto [place, is_new] = places.try_emplace(
             {each.kind, each.reason, each.node, each.network, result}, all.size());

@@ -196,6 +196,7 @@ std::string fault_text(const topic& fault, const watch::node_names& names, tense
         case kind::standby:
         case kind::fencing:
         case kind::resources_stopped:
+        case kind::failures_cleaned:
             break;
     }
     return loss_text(fault, names);

@@ -18,7 +18,7 @@ void stop_episodes::step(std::uint32_t own_id, std::span<const last_action> acti
         const bool is_restart =
             has_run && (what == starts || what == started) && call != before->second;
         if (is_restart || (has_run && what == stopped)) {
-            add(own_id, resource, now_ms);
+            add(control::episode_kind::resources_stopped, own_id, resource, now_ms);
         }
         if (what == started || what == runs || (has_run && what == stops)) {
             running_[resource] = call;
@@ -26,14 +26,16 @@ void stop_episodes::step(std::uint32_t own_id, std::span<const last_action> acti
     }
 }
 
-void stop_episodes::add(std::uint32_t own_id, const std::string& resource, std::int64_t now_ms) {
-    if (episodes_.empty() ||
+void stop_episodes::add(control::episode_kind kind, std::uint32_t own_id,
+                        const std::string& resource, std::int64_t now_ms) {
+    if (episodes_.empty() || episodes_.back().kind != kind ||
         std::abs(now_ms - episodes_.back().ended_ms.value_or(0)) > together_ms) {
         if (episodes_.size() == episodes_max) {
             episodes_.erase(episodes_.begin());
         }
-        episodes_.push_back({.id = fmt::format("stop-{}", now_ms),
-                             .kind = control::episode_kind::resources_stopped,
+        const bool is_stop = kind == control::episode_kind::resources_stopped;
+        episodes_.push_back({.id = fmt::format("{}-{}", is_stop ? "stop" : "cleanup", now_ms),
+                             .kind = kind,
                              .node = own_id,
                              .began_ms = now_ms,
                              .end = control::episode_end::over,

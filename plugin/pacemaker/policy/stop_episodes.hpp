@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Makes episodes of the resources that Pacemaker stops on this node. It decides nothing. A pure
-// state machine; not thread-safe. Times are Unix times.
+// Makes episodes of the resources that Pacemaker stops on this node, or that are cleaned up there.
+// It decides nothing. A pure state machine; not thread-safe. Times are Unix times.
 #pragma once
 
 #include <map>
@@ -28,12 +28,12 @@ class stop_episodes {
 
     // Call after each change of the CIB, with all resources of this node.
     void step(std::uint32_t own_id, std::span<const last_action> actions, std::int64_t now_ms);
+    void add(control::episode_kind kind, std::uint32_t own_id, const std::string& resource,
+             std::int64_t now_ms);
 
     const std::vector<control::episode>& episodes() const noexcept { return episodes_; }
 
   private:
-    void add(std::uint32_t own_id, const std::string& resource, std::int64_t now_ms);
-
     std::map<std::string, std::string> running_;  // with the call that has shown it
     std::vector<control::episode> episodes_;
 };

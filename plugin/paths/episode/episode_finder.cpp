@@ -37,6 +37,7 @@ bool supersedes(const sighting& later, const sighting& gone) {
         case standby:
         case fencing:
         case resources_stopped:
+        case failures_cleaned:
             break;
     }
     return false;

@@ -180,9 +180,10 @@ bool episode_list::follows_fault(const control::episode& stop) const {
 
 void episode_list::take_told(control::episode told, episode_time now) {
     const bool is_stop = told.kind == episode_kind::resources_stopped;
-    if ((told.kind != episode_kind::fencing && !is_stop) || told.id.empty() ||
-        told.id.size() > id_bytes_most || printable(told.id) != told.id ||
-        told.id.starts_with(incarnation_)) {
+    const bool is_action =
+        told.kind == episode_kind::fencing || told.kind == episode_kind::failures_cleaned;
+    if ((!is_action && !is_stop) || told.id.empty() || told.id.size() > id_bytes_most ||
+        printable(told.id) != told.id || told.id.starts_with(incarnation_)) {
         return;
     }
     told.network = bounded(told.network);

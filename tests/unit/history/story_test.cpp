@@ -547,6 +547,17 @@ TEST_F(story_test, names_a_lost_quorum_and_the_resources_that_were_stopped) {
     EXPECT_THAT(steps(), testing::Contains("Pacemaker stopped vip, db on n1"));
 }
 
+TEST_F(story_test, names_a_cleanup) {
+    unplug(1, 0, 25);
+    tell(1, kind::failures_cleaned, reason::unknown, 1, 27, 27).detail = "vip";
+    EXPECT_THAT(only_outage().summary, HasSubstr("; diskhb cleaned up the failures of vip on n1"));
+}
+
+TEST_F(story_test, names_a_cleanup_long_after_its_outage) {
+    tell(1, kind::failures_cleaned, reason::unknown, 1, 900, 900).detail = "vip";
+    EXPECT_THAT(only_outage().summary, HasSubstr("diskhb cleaned up the failures of vip on n1"));
+}
+
 TEST_F(story_test, tells_hours_of_flapping_in_one_short_entry) {
     for (int round = 0; round < 400; ++round) {
         const double at = round * 70.0;

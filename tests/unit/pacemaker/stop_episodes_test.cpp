@@ -41,6 +41,15 @@ class stopped_resources : public testing::Test {
     int calls_ = 0;
 };
 
+TEST_F(stopped_resources, are_told_apart_from_those_that_are_cleaned_up) {
+    act("vip", "start");
+    act("vip", "stop");
+    stops_.add(control::episode_kind::failures_cleaned, 1, "db", now_ms_);
+    stops_.add(control::episode_kind::failures_cleaned, 1, "web", now_ms_);
+    EXPECT_THAT(told(), ElementsAre("vip", "db, web"));
+    EXPECT_NE(stops_.episodes().front().id, stops_.episodes().back().id);
+}
+
 TEST_F(stopped_resources, are_those_that_ran_and_whose_stop_has_succeeded) {
     act("old", "stop");
     for (const char* const name : {"vip", "db", "stuck", "guest"}) {

@@ -135,6 +135,14 @@ TEST_F(episode_list_test, keeps_a_stop_of_resources_only_beside_a_fault) {
     EXPECT_EQ(stop(), 1);
 }
 
+TEST_F(episode_list_test, keeps_a_cleanup_without_a_fault_too) {
+    control::episode told = fencing();
+    told.kind = episode_kind::failures_cleaned;
+    told.ended_ms = told.began_ms;
+    tell(told);
+    EXPECT_EQ(std::ranges::count(all(), told.kind, &control::episode::kind), 1);
+}
+
 TEST_F(episode_list_test, bounds_what_it_is_told) {
     have(episode_kind::links_down, 2s);
     for (const std::string& id :
