@@ -291,7 +291,7 @@ add_lab_test(PACEMAKER 600 pacemaker/test_pacemaker.py drill IN tools)
 add_lab_test(PACEMAKER 600 pacemaker/test_pacemaker.py last-node)
 add_lab_test(STREAMS 600 pacemaker/test_rest.py switch IN law)
 add_lab_test(STREAMS 600 pacemaker/test_rest.py daemon IN tools)
-add_lab_test(STREAMS 900 pacemaker/test_services.py 2 3 "2 odd" "2 bounce" "2 removal")
+add_lab_test(STREAMS 900 pacemaker/test_services.py 2 3 "2 odd" "2 bounce" "3 broken" "2 removal")
 add_lab_test(STREAMS 900 pacemaker/test_services.py "2 crash" IN law)
 add_lab_test(PACEMAKER 900 pacemaker/test_setup.py pcs crm)
 

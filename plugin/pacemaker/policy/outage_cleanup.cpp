@@ -33,10 +33,12 @@ cleanup_effect effect_of(const std::string& resource, const std::string& node,
                });
     };
     // A recovery ends first. A start that is under way would have to be taken back.
-    if (std::ranges::any_of(anyway, [&](const planned_action& each) {
-            return !each.is_blocked && ((each.resource == resource && each.from == node) ||
-                                        !is_among(cleaned, each, &planned_action::to));
-        })) {
+    const auto is_in_the_way = [&](const planned_action& each) {
+        const bool is_recovery =
+            each.resource == resource && (each.from == node || each.to == node);
+        return !each.is_blocked && (is_recovery || !is_among(cleaned, each, &planned_action::to));
+    };
+    if (std::ranges::any_of(anyway, is_in_the_way)) {
         return cleanup_effect::unsettled;
     }
     const bool is_harmless = std::ranges::all_of(cleaned, [&](const planned_action& each) {

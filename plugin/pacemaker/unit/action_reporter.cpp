@@ -72,6 +72,10 @@ void action_reporter::step(const diskhbd_link* diskhbd) {
     send(diskhbd);
 }
 
+void action_reporter::add_cleanup(const std::string& resource) {
+    stops_.add(control::episode_kind::failures_cleaned, view_.own_id(), resource, unix_now_ms());
+}
+
 // Without the link, a restart of diskhbd goes unnoticed, so each minute counts as one.
 void action_reporter::send(const diskhbd_link* diskhbd) {
     const moment since = diskhbd != nullptr

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Tells the journal and diskhbd of fencings, as rules::action_episodes finds them, and diskhbd of
-// the resources that Pacemaker stops. Main thread only.
+// the resources that Pacemaker stops or this unit cleans up. Main thread only.
 #pragma once
 
 #include "plugin/pacemaker/policy/action_episodes.hpp"
@@ -17,6 +17,7 @@ class action_reporter {
 
     // `diskhbd` is null in a cluster without ocf:diskhb:ring.
     void step(const diskhbd_link* diskhbd);
+    void add_cleanup(const std::string& resource);
     bool is_waiting() const noexcept { return reader_.is_reading() || sender_.is_sending(); }
 
   private:

@@ -96,6 +96,7 @@ class attributes_unit {
         }
         // An agent that watches the carrier would fail in spite of its address.
         keeper_.step(agents_.finds_no_watcher() ? outlook_.keepable : std::nullopt, guards_);
+        cleaner_.note(outlook_.phase);
         if (!is_known) {
             return;
         }
@@ -103,7 +104,9 @@ class attributes_unit {
         if (diskhbd_ && (has_cib_changed || outlook_.is_cut_off || addresses_.is_watching())) {
             addresses_.step(view_);
         }
-        cleaner_.step(view_, outlook_.phase);
+        if (const auto cleaned = cleaner_.step(view_)) {
+            reporter_.add_cleanup(*cleaned);
+        }
         reporter_.step(diskhbd_ ? &*diskhbd_ : nullptr);
     }
 
@@ -144,7 +147,7 @@ class attributes_unit {
     }
 
     std::chrono::milliseconds pause() const {
-        if (view_.is_asking() || attributes_.is_writing()) {
+        if (view_.is_asking() || attributes_.is_writing() || cleaner_.is_working()) {
             return 20ms;
         }
         return is_calm() && !attributes_.is_reading() && !reporter_.is_waiting() ? 400ms : 100ms;

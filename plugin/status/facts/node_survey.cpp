@@ -22,10 +22,12 @@
 #include "plugin/firewall/firewall_reader.hpp"
 #include "plugin/firewall/peer_obstacles.hpp"
 #include "plugin/host/corosync_answer.hpp"
+#include "plugin/host/name_mark.hpp"
 #include "plugin/host/programs.hpp"
 #include "plugin/host/service_account.hpp"
 #include "plugin/host/units.hpp"
 #include "plugin/pacemaker/facts/service_survey.hpp"
+#include "plugin/pacemaker/findings/ban_check.hpp"
 #include "plugin/pacemaker/findings/cib.hpp"
 #include "plugin/pacemaker/findings/service_check.hpp"
 #include "plugin/pacemaker/findings/stonith_check.hpp"
@@ -281,6 +283,9 @@ void look_at_key(const host_config& config, setup_check_facts& input) {
 void look_at_services(const host_config& config, setup_check_facts& input) {
     const auto found = std::back_inserter(input.of_host);
     std::ranges::move(pacemaker::check_idle_keys(config), found);
+    if (const auto bans = host::names_in_mark(pacemaker::left_bans_mark)) {
+        std::ranges::move(pacemaker::check_bans(*bans), found);
+    }
     if (input.status && input.status->paths && input.status->paths->services) {
         const auto& services = *input.status->paths->services;
         std::ranges::move(pacemaker::service_notes(services), found);

@@ -4,6 +4,7 @@
     test_services.py 2|3
     test_services.py 2 odd        an interface is taken down; a preferred node boots without its network
     test_services.py 2 bounce     an interface is down only briefly, without a monitor of the address and with one
+    test_services.py 3 broken     a node is fenced, and the next one cannot start its service
     test_services.py 2 crash      each process is killed during an outage, in which a start has failed
     test_services.py 2 removal    diskhb is removed while a node still counts as cut off
 """
@@ -91,8 +92,34 @@ def bounce(lab, report):
     expect(lab, report, 0, "an outage between two monitors")
     set_monitor(home, "1s")
     take_down(lambda: wait_until(lambda: has_address(other), 30, "the failed monitor to move the address"))
+    wait_status(home, f"^degraded.*{RESOURCE} is banned from {home.name}", 90)
+    time.sleep(WAIT_S)
+    expect(lab, report, 1, "an outage with a monitor")
+    lab.switch_off(other)
     wait_until(lambda: has_address(home) and lab.active() is home and lab.is_served(), 90, "the failed start to be forgotten", 1)
-    expect(lab, report, 2, "an outage with a monitor")
+    wait_until(lambda: f"cleaned up the failures of {RESOURCE}" in " ".join(diskhb(home, "history").stdout.split()), 30,
+               "the cleanup in the history", 1)
+    expect(lab, report, 2, "the death of the other node", [other.name])
+
+
+def broken(lab, report):
+    home, spare = prefer_active(lab)
+    last = next(node for node in lab.nodes if node not in (home, spare))
+    for node in (home, last):
+        node.run(["mkdir", "/run/late"])
+    lab.create("resources", NEEDS_FOLDER.replace("</primitive>", '<meta_attributes id="late-m">'
+                                                 '<nvpair id="late-r" name="target-role" value="Stopped"/></meta_attributes></primitive>'))
+    for node, score in ((home, 300), (spare, 200)):
+        lab.create("constraints", f'<rsc_location id="late-{node.name}" rsc="late" node="{node.name}" score="{score}"/>')
+    home.run(["crm_resource", "--resource", "late", "--meta", "--delete-parameter", "target-role"])
+    wait_until(lambda: lab.pacemaker.where("late") == [home.name], 30, "the service", 1)
+    before = lab.pacemaker.starts("late")
+    lab.cut(home.name)
+    wait_until(lambda: lab.fenced and lab.pacemaker.where("late") == [last.name], 90, "the service on the last node", 1)
+    time.sleep(2 * WAIT_S)
+    starts = lab.pacemaker.starts("late") - before
+    report.check(starts == 2 and failed_starts(lab, "late") == 1, f"the broken node was tried again: {starts} starts")
+    expect(lab, report, 1, "a failover past a broken node", [home.name])
 
 
 def crash_all(lab, nodes):
@@ -126,6 +153,7 @@ def crash(lab, report):
     wait_until(lambda: lab.pacemaker.where("late"), 40, "the failed start of the outage to be forgotten", 1)
     time.sleep(WAIT_S + 2)
     report.check(failed_starts(lab, "early") == 2, "a failure from before the outage was cleaned up")
+    report.check(failed_starts(lab, "late") == 1, "the failure on the node that had its network was cleaned up")
     expect(lab, report, 0, "the repair")
 
 
@@ -186,5 +214,6 @@ def body(lab, report):
     expect(lab, report, 0, "the removal")
 
 
-run("_".join(["services", *sys.argv[1:]]), {"odd": odd, "bounce": bounce, "crash": crash, "removal": removal}.get(sys.argv[-1], body),
+run("_".join(["services", *sys.argv[1:]]),
+    {"odd": odd, "bounce": bounce, "broken": broken, "crash": crash, "removal": removal}.get(sys.argv[-1], body),
     kind=ServiceLab, nodes=int(sys.argv[1]))
