@@ -190,7 +190,8 @@ Scripts should use *check* instead.
 
 Checks the configuration, the ring, quorum, storage and the firewall on all nodes. Pacemaker and SBD are checked only on
 this node. Each finding names a fix, and is an _error_, _advice_, a _note_, or _unknown_ if the check was not possible.
-The command exits with 0 if the cluster is protected, and otherwise with 1.
+The command exits with 0 if the cluster is protected, and otherwise with 1. Only for root does it have Corosync test
+corosync.conf.
 
 *-v*, *--verbose*
 	Also prints the notes, and the table "What happens if", which says for each common fault whether anything would move.
@@ -277,8 +278,13 @@ needs ssh without a password. If a part is missing, the command writes the archi
 
 The archive omits keys, the contents of packets, comments, the arguments of heuristics and copy commands, and values
 whose names contain "passw" or "secret". Of the CIB, it omits the descriptions, the options of containers, and all values
-but those that are known to be harmless. Logs may hold other secrets, so the archive has mode 0600. Read it before you
-share it.
+but those that are known to be harmless.
+
+The logs keep only lines of the kernel and of the cluster's daemons, and of Pacemaker only messages that are known to be
+harmless. They omit the commands, output and exit reasons of agents, the values of parameters and attributes, and the output
+of hooks and copy commands. Each log says how many lines were left out. The lines of SBD are in _journal.log_.
+
+Names and addresses remain, so the archive has mode 0600. Read it before you share it.
 
 *-o*, *--output* _FILE_
 	The archive. Default: diskhb-report-_TIME_.tar.gz.

@@ -76,8 +76,7 @@ With *peers* in diskhb.toml(5), the ring also carries other traffic between the 
 as that of DLM and DRBD. diskhbd probes the other nodes on UDP port 5404 to learn when that is needed.
 
 If the writes of DRBD or a cluster file system wait for the ring, a kernel that is short of memory can stall diskhbd.
-diskhbd prevents this if it has CAP_SYS_RESOURCE, which the unit does not grant. Run *systemctl edit diskhbd*, and add
-that capability to _CapabilityBoundingSet=_ and _AmbientCapabilities=_.
+diskhbd prevents this by CAP_SYS_RESOURCE, which the unit grants, and which diskhbd gives up after its start.
 
 # COPY COMMAND
 

@@ -21,6 +21,9 @@ not affect the ring.
 A fault of the network or of the ring shows in the attributes, and not as a failed action. Pacemaker's recurring monitor
 checks only that the resource is started and diskhb is installed. A start and a probe also ask diskhb.
 
+The set-up gives the start and the monitor *on-fail=restart*, so that no _on-fail_ in _op_defaults_ fences or empties a node
+for an agent that only reports. Do the same if you create the resource yourself.
+
 # PARAMETERS
 
 Paths must be absolute. A change of _prefix_ restarts the agent. Make that change only while diskhb-attributes(8) runs, or
@@ -40,7 +43,8 @@ the old attributes stay.
 	Whether to set _#health-PREFIX_, on which _node-health-strategy_ acts. It is red on an isolated node without quorum,
 	yellow while the cluster runs on the ring alone, has no spare link, or has a node that reads late, and otherwise green.
 	First set the meta attribute *allow-unhealthy-nodes=true* on the clone, or all resources start and stop in a loop on an
-	unhealthy node.
+	unhealthy node. Pacemaker stops all resources on a red node, whatever _no-quorum-policy_ says. Do not use the
+	strategy _only-green_, because a lost volume makes all nodes yellow.
 
 *follow* (false)
 	Has no effect. The key *services* of diskhb.toml(5) decides whether services leave a node without network.
