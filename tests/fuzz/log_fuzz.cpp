@@ -8,10 +8,10 @@
 namespace diskhb::fuzz::report_log {
 
 void test(input bytes) {
-    using enum cli::log_source;
+    using enum status::log_source;
     std::string text(text_of(bytes));
     for (const auto source : {daemons, pacemaker, kernel, corosync_file}) {
-        const auto kept = cli::harmless_log(source, text);
+        const auto kept = status::harmless_log(source, text);
         require(kept.empty() || kept.ends_with('\n'), "a log has whole lines");
     }
     // As journalctl prints a message of several lines.
@@ -22,7 +22,7 @@ void test(input bytes) {
          {"Setting pin[n1]: 1 -> ", "Result of start operation for db on n1: error (x",
           "Transition 1 aborted by status-1-pin doing create pin=", "db_start_0@n1 output [ "}) {
         const auto log = "T n1 pacemaker-controld[1]: notice: " + (quoting + text) + " tiger";
-        require(!cli::harmless_log(pacemaker, log).contains("tiger"), "a quotation is removed");
+        require(!status::harmless_log(pacemaker, log).contains("tiger"), "a quotation is removed");
     }
 }
 

@@ -7,7 +7,7 @@
 
 #include "plugin/status/commands/message_pattern.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 // A report shows the longest start of a message that one of these patterns matches. So a pattern
@@ -173,4 +173,4 @@ std::optional<std::string> harmless_systemd_message(std::string_view message) {
     return known_start(systemd_patterns, message);
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -7,10 +7,10 @@
 #include <string>
 #include <string_view>
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
 // Each returns the message without what it quotes, or nothing if the message is unknown.
 std::optional<std::string> harmless_pacemaker_message(std::string_view message);
 std::optional<std::string> harmless_systemd_message(std::string_view message);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -104,8 +104,8 @@ class report_collector {
             return name == "cib.xml" ? secrets_.apply_to_cib(text) : secrets_.apply(text);
         }
         // Pacemaker's lines hold no value any more, while diskhb's may quote its settings.
-        const auto kept = harmless_log(log->second, text);
-        return log->second == log_source::pacemaker ? kept : secrets_.apply(kept);
+        const auto kept = status::harmless_log(log->second, text);
+        return log->second == status::log_source::pacemaker ? kept : secrets_.apply(kept);
     }
 
     // The secrets in a file with a syntax error cannot be found, so such a file is left out.
@@ -158,7 +158,7 @@ class report_collector {
     }
 
     // With --reverse, the limit keeps the newest lines.
-    void plan_journal(const std::string& name, log_source source, unsigned lines,
+    void plan_journal(const std::string& name, status::log_source source, unsigned lines,
                       word_list matches) {
         logs_[name] = source;
         matches.insert(matches.begin(), {"journalctl", "--output=short-iso-precise",
@@ -177,15 +177,15 @@ class report_collector {
         plan("disks.txt", {"lsblk", "--output", "NAME,MAJ:MIN,SIZE,RO,TYPE,TRAN,STATE,GROUP,MODE"});
         // Of the units that run the owner's commands, not what comes by syslog(3): a hook may well
         // call logger -t diskhb.
-        plan_journal("journal.log", log_source::daemons, 20000,
+        plan_journal("journal.log", status::log_source::daemons, 20000,
                      {"--unit=diskhb*", "--unit=corosync", "--unit=sbd", "_TRANSPORT=journal",
                       "_TRANSPORT=stdout", "+", "_SYSTEMD_UNIT=corosync.service",
                       "_SYSTEMD_UNIT=sbd.service", "_SYSTEMD_UNIT=diskhb-drill.service"});
         // Not Pacemaker's own file, which has each change of the CIB with its passwords.
-        plan_journal("pacemaker.log", log_source::pacemaker, 20000, {"--unit=pacemaker"});
+        plan_journal("pacemaker.log", status::log_source::pacemaker, 20000, {"--unit=pacemaker"});
         // A cluster without Pacemaker has a complete report too.
         plan("cib.xml", {"sh", "-c", "cibadmin --query --scope configuration 2>/dev/null || true"});
-        plan_journal("kernel.log", log_source::kernel, 2000, {"_TRANSPORT=kernel"});
+        plan_journal("kernel.log", status::log_source::kernel, 2000, {"_TRANSPORT=kernel"});
     }
 
     void plan_corosync() {
@@ -197,7 +197,7 @@ class report_collector {
             const auto conf = config::read_node_file(conf_path_);
             if (const auto log = conf.find("logging.logfile");
                 log && conf.find("logging.to_logfile") == "yes") {
-                logs_["corosync.log"] = log_source::corosync_file;
+                logs_["corosync.log"] = status::log_source::corosync_file;
                 plan("corosync.log", {"tail", "--lines=20000", "--", *log});
             }
         } catch (const setup_error&) {
@@ -262,7 +262,7 @@ class report_collector {
     std::string conf_path_ = corosync_path_default;
     toml::table settings_;
     secret_filter secrets_;
-    std::map<std::string, log_source> logs_;  // by the name of the part
+    std::map<std::string, status::log_source> logs_;  // by the name of the part
     std::set<std::string> volumes_;
     std::future<control::report_part> record_;  // it takes two seconds at most
     // One element for each call of plan().

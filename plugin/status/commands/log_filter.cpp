@@ -9,7 +9,7 @@
 #include "plugin/status/commands/harmless_messages.hpp"
 #include "plugin/status/commands/message_pattern.hpp"
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 constexpr std::string_view own_daemon =
@@ -78,4 +78,4 @@ std::string harmless_log(log_source source, std::string_view log) {
                                        left_out, kept);
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
 // All but corosync_file are the output of journalctl --output=short-iso-precise.
 enum class log_source : std::uint8_t {
@@ -19,4 +19,4 @@ enum class log_source : std::uint8_t {
 // If lines are left out, the first line of the result says how many.
 std::string harmless_log(log_source source, std::string_view log);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

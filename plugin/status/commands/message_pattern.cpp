@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <ranges>
 
-namespace diskhb::cli {
+namespace diskhb::status {
 namespace {
 
 using match_length = std::optional<std::size_t>;
@@ -76,4 +76,4 @@ std::optional<std::size_t> match_start(std::string_view pattern, std::string_vie
     return length;
 }
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

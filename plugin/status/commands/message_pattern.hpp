@@ -6,7 +6,7 @@
 #include <optional>
 #include <string_view>
 
-namespace diskhb::cli {
+namespace diskhb::status {
 
 // The length of the start of `text` that matches. Other characters than these match themselves:
 //   blank    one or more blanks
@@ -17,4 +17,4 @@ namespace diskhb::cli {
 //   {a|b|}   the alternative with the longest match; they do not nest
 std::optional<std::size_t> match_start(std::string_view pattern, std::string_view text);
 
-}  // namespace diskhb::cli
+}  // namespace diskhb::status

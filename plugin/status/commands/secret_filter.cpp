@@ -62,7 +62,7 @@ std::string without_quoted_output(std::string_view line) {
          {"exit status #:", "terminated by signal #:", "killed after # ms:"}) {
         const auto words = end.substr(0, end.find('#'));
         for (auto at = line.find(words); at < cut; at = line.find(words, at + 1)) {
-            if (const auto length = match_start(end, line.substr(at))) {
+            if (const auto length = status::match_start(end, line.substr(at))) {
                 cut = at + *length;
             }
         }
@@ -71,7 +71,7 @@ std::string without_quoted_output(std::string_view line) {
         return std::string(line);
     }
     // A string of JSON stays one.
-    const bool is_json = match_start(" \"", line).has_value();
+    const bool is_json = status::match_start(" \"", line).has_value();
     return fmt::format("{}{}{}{}", line.substr(0, cut), removal_mark, is_json ? "\"" : "",
                        is_json && line.ends_with(',') ? "," : "");
 }

@@ -6,7 +6,7 @@
 
 #include <vector>
 
-namespace diskhb::cli::log_filter_tests {
+namespace diskhb::status::log_filter_tests {
 namespace {
 
 std::string entry(const std::string& text) {
@@ -148,4 +148,4 @@ TEST(log_filter, keeps_of_the_other_logs_only_their_owners_lines) {
 }
 
 }  // namespace
-}  // namespace diskhb::cli::log_filter_tests
+}  // namespace diskhb::status::log_filter_tests
