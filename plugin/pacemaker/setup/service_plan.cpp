@@ -39,12 +39,13 @@ plan::setup_action create_location(const clone_location& where) {
     return create_in_cib("constraints", xml, fmt::format("//rsc_location[@id='{}']", where.id));
 }
 
-// The agents only watch, so a stop that fails is no reason to fence the node.
+// The agents only watch, so no failure of theirs may fence or empty the node, whatever op_defaults
+// say.
 plan::setup_action create_agent(const std::string& type) {
     const auto xml = fmt::format(
         R"(<clone id="diskhb-{0}-clone"><primitive id="diskhb-{0}" class="ocf" provider="diskhb" type="{0}">)"
-        R"({1}<operations><op id="diskhb-{0}-monitor" name="monitor" interval="10s" timeout="60s"/>)"
-        R"(<op id="diskhb-{0}-start" name="start" interval="0s" timeout="60s"/>)"
+        R"({1}<operations><op id="diskhb-{0}-monitor" name="monitor" interval="10s" timeout="60s" on-fail="restart"/>)"
+        R"(<op id="diskhb-{0}-start" name="start" interval="0s" timeout="60s" on-fail="restart"/>)"
         R"(<op id="diskhb-{0}-stop" name="stop" interval="0s" timeout="60s" on-fail="block"/>)"
         R"(</operations></primitive></clone>)",
         type,
