@@ -207,6 +207,23 @@ void find_key(plan::plan_facts& input, formatted_volumes volumes) {
     }
 }
 
+namespace {
+
+// The removal could not give the file back.
+void refuse_to_take_from_group(const plan::plan_facts& input, const std::string& path) {
+    const auto facts = stat_of(path);
+    if (!input.wish.remove && facts && facts->st_gid != 0 && (facts->st_mode & S_IRWXG) != 0 &&
+        input.conf.path.starts_with(path)) {
+        throw setup_error(
+            exit_permission,
+            fmt::format("{0}: the daemons' user {1} cannot read it, and its group {2} "
+                        "would lose its rights: make {1} a member of that group",
+                        path, daemon::service_account, facts->st_gid));
+    }
+}
+
+}  // namespace
+
 void find_repairs(plan::plan_facts& input) {
     for (const std::filesystem::path file : {input.config.path, input.conf.path}) {
         const auto is_closed = [](const std::string& path) {
@@ -216,6 +233,7 @@ void find_repairs(plan::plan_facts& input) {
         for (const std::string path : {file.parent_path(), file}) {
             if (input.config.text && is_closed(file) && is_closed(path) &&
                 std::filesystem::exists(path)) {
+                refuse_to_take_from_group(input, path);
                 input.host.repairs.insert(
                     input.host.repairs.end(),
                     {{"chgrp", daemon::service_account, path}, {"chmod", "g+rX", path}});
