@@ -425,6 +425,7 @@ void add_warnings(const host_config& config, setup_check_facts& input) {
         race && !input.has_master) {
         found.push_back(*race);
     }
+    std::ranges::move(pacemaker::ping_warnings(cib), std::back_inserter(found));
     const auto agents = pacemaker::agents_in(cib);
     const bool closes = rules.services != config::service_rule::stay;
     if (closes && !cib.empty() && agents.types.empty()) {
