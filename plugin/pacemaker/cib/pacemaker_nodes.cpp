@@ -21,10 +21,6 @@ std::uint32_t count_in(const std::string& text) {
 
 }  // namespace
 
-bool can_fence(const xml_node& state) {
-    return state.has("summary/cluster_options[@stonith-enabled='true' or @fencing-enabled='true']");
-}
-
 // The tools' set has priority.
 std::pair<std::string, std::string> fencing_property(const xml_node& cib, const std::string& name,
                                                      bool has_new_names) {

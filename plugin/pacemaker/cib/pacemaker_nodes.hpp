@@ -11,9 +11,6 @@
 
 namespace diskhb::pacemaker {
 
-// Whether STONITH is enabled.
-bool can_fence(const xml_node& state);
-
 // The whole name and the value of a property such as stonith-enabled, for "enabled"; empty if it is
 // not set. Pacemaker 3.0.2 prefers a new name, which earlier versions ignore.
 std::pair<std::string, std::string> fencing_property(const xml_node& cib, const std::string& name,

@@ -33,11 +33,6 @@ TEST(pacemaker_nodes, have_the_fencing_properties_by_the_names_of_their_version)
         <nvpair name="fencing-enabled" value="yes"/></set></crm_config></cib>)");
     EXPECT_EQ(fencing_property(cib, "enabled", false).second, "off");
     EXPECT_EQ(fencing_property(cib, "enabled", true).second, "yes");
-    for (const std::string option : {"stonith-enabled", "fencing-enabled"}) {
-        const auto start = "<r><summary><cluster_options " + option;
-        EXPECT_TRUE(can_fence(xml_node(start + "='true'/></summary></r>")));
-        EXPECT_FALSE(can_fence(xml_node(start + "='false'/></summary></r>")));
-    }
 }
 
 TEST(pacemaker_nodes, are_in_standby_by_either_kind_of_attribute) {
