@@ -28,15 +28,13 @@ constexpr bool stops_cut_node(const cluster_guards& guards, std::size_t nodes) n
     return guards.has_fencing || (nodes > 2 && guards.stops_without_quorum);
 }
 
-// An interface without a carrier stays among the `kept` ones, but never joins them, since its
-// addresses may be gone already.
+// An interface without a carrier never joins the `kept` ones, since its addresses may be gone. It
+// stays among them whatever the guards, since the ring would close between nodes that have theirs.
 inline std::set<std::string> interfaces_to_keep(const keepable_interfaces& keepable,
                                                 const cluster_guards& guards,
                                                 const std::set<std::string>& kept) {
-    if (!stops_cut_node(guards, keepable.nodes)) {
-        return {};
-    }
-    auto wanted = keepable.with_carrier;
+    auto wanted =
+        stops_cut_node(guards, keepable.nodes) ? keepable.with_carrier : std::set<std::string>();
     for (const std::string& name : keepable.without_carrier) {
         if (kept.contains(name)) {
             wanted.insert(name);

@@ -16,6 +16,7 @@ class address_keeper {
 
     void step(const std::optional<net::keepable_interfaces>& keepable,
               const net::cluster_guards& guards);
+    const std::set<std::string>& kept() const noexcept { return kept_; }
 
   private:
     enum class drop_in_state { loaded, changed, loading };

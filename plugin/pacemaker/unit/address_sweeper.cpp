@@ -33,6 +33,28 @@ void address_sweeper::step(pacemaker_view& view) {
     }
 }
 
+void address_sweeper::make_up(const pacemaker_view& view, const std::set<std::string>& kept,
+                              bool is_left_out) {
+    const auto has_carrier = [&](const std::string& name) {
+        net::link_info link;
+        return kernel_.find_link(name, link) != 0 || link.has_carrier;
+    };
+    const auto due = withheld_.step(kept, is_left_out, has_carrier, this_moment());
+    if (due.empty()) {
+        return;
+    }
+    for (const net::interface_address& found : kernel_.addresses()) {
+        const bool is_virtual = std::ranges::any_of(
+            view.latest().virtual_addresses,
+            [&](const auto& each) { return net::parse_ip_address(each.first) == found.address; });
+        if (is_virtual && due.contains(found.interface) &&
+            kernel_.remove_address(found.interface_index, found.address, found.prefix_bits) == 0) {
+            log_.warn("deleted {} from {}, as NetworkManager does without a carrier",
+                      net::to_string(found.address), found.interface);
+        }
+    }
+}
+
 bool address_sweeper::is_stranded(const net::interface_address& found) {
     const auto links = kernel_.links();
     const auto link = std::ranges::find(links, found.interface_index, &net::link_info::index);

@@ -96,6 +96,8 @@ class attributes_unit {
         }
         // An agent that watches the carrier would fail in spite of its address.
         keeper_.step(agents_.finds_no_watcher() ? outlook_.keepable : std::nullopt, guards_);
+        addresses_.make_up(view_, keeper_.kept(),
+                           outlook_.is_cut_off && outlook_.phase == paths::outage_phase::parted);
         cleaner_.note(outlook_.phase);
         if (!is_known) {
             return;

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "plugin/pacemaker/cib/pacemaker_guards.hpp"
+#include "plugin/pacemaker/policy/withheld_losses.hpp"
 
 namespace diskhb::pacemaker::guards_tests {
 namespace {
@@ -83,6 +84,26 @@ TEST(carrier_watchers_in, follow_the_parameters) {
                 ElementsAre("bundle", "on", "plain", "referring", "ruled", "templated"));
     EXPECT_THAT(carrier_watchers_in(cib, {{"heartbeat/IPaddr2", false}}),
                 ElementsAre("on", "referring"));
+}
+
+TEST(withheld_losses, are_made_up_for_when_the_reason_ends) {
+    using namespace std::chrono_literals;
+    withheld_losses losses;
+    bool is_lit = true;
+    const auto due = [&](const std::set<std::string>& kept, bool is_left_out, auto now) {
+        return losses.step(kept, is_left_out, [&](const std::string&) { return is_lit; }, now);
+    };
+    EXPECT_THAT(due({"eth0"}, true, 0s), IsEmpty());
+    is_lit = false;
+    EXPECT_THAT(due({"eth0"}, true, 10s), IsEmpty()) << "NetworkManager would still wait";
+    EXPECT_THAT(due({"eth0"}, false, 60s), IsEmpty());
+    EXPECT_THAT(due({"eth0"}, true, 61s), ElementsAre("eth0"));
+    EXPECT_THAT(due({}, false, 62s), ElementsAre("eth0"));
+    is_lit = true;
+    EXPECT_THAT(due({}, true, 63s), IsEmpty());
+    is_lit = false;
+    EXPECT_THAT(due({}, true, 64s), IsEmpty());
+    EXPECT_THAT(due({}, true, 90s), IsEmpty()) << "that loss is NetworkManager's own matter";
 }
 
 }  // namespace

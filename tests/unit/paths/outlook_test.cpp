@@ -157,8 +157,7 @@ TEST(interfaces_to_keep, are_none_where_a_cut_node_would_go_on_unfenced) {
 TEST(interfaces_to_keep, gain_none_without_a_carrier) {
     const net::keepable_interfaces dark{{}, {"eth0"}, 2};
     EXPECT_THAT(net::interfaces_to_keep(dark, {.has_fencing = true}, {}), IsEmpty());
-    EXPECT_THAT(net::interfaces_to_keep(dark, {.has_fencing = true}, {"eth0"}),
-                ElementsAre("eth0"));
+    EXPECT_THAT(net::interfaces_to_keep(dark, {}, {"eth0"}), ElementsAre("eth0"));
 }
 
 TEST(path_core, sees_a_restart_of_corosync_that_no_answer_shows) {
