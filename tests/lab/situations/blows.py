@@ -130,6 +130,16 @@ def _address(lab, node, fault):
     return lambda: host.give_addresses(nics)
 
 
+def _lease(lab, node, fault):
+    """The node's own addresses go with their routes. A virtual IP stays, as with the sysctls of systemd."""
+    host, nics = lab.hosts[node.name], lab.wiring.nics_on(node, fault.on)
+    commands = ["echo 1 >/proc/sys/net/ipv4/conf/all/promote_secondaries"]
+    commands += [f"ip route delete {prefix} via {gateway} dev {nic.device}" for nic in nics for prefix, gateway in nic.routes if gateway]
+    commands += [f"ip address delete {address} dev {nic.device}" for nic in nics for address in nic.addresses]
+    node.run(["sh", "-ec", "\n".join(commands)])
+    return lambda: host.give_addresses(nics)
+
+
 def _diskhbd(lab, node, _fault):
     if not lab.ring:
         return None
@@ -193,7 +203,7 @@ BLOWS = {
     "cable": _lasting(_cable), "flap": _flap, "silent": _lasting(_silent), "peer": _lasting(_peer), "full-nic": _lasting(_full_nic),
     "loss": _lasting(_loss(60)), "light-loss": _lasting(_loss(5)),
     "probes": _lasting(lambda lab, node, fault: _dropping(lab, lab.wiring.own_ports(node, fault.on), PROBES)),
-    "firewall": _until_boot(_firewall), "address": _until_boot(_address), "diskhbd": _until_boot(_diskhbd),
+    "firewall": _until_boot(_firewall), "address": _until_boot(_address), "lease": _until_boot(_lease), "diskhbd": _until_boot(_diskhbd),
     "switch": _lasting(_switch), "switch-by-port": _by_port(ports_down), "switch-late": _by_port(_dropping),
     "switch-hangs": _lasting(lambda lab, _, fault: _filtering(lab, lab.wiring.switch_ports(fault.on))),
     "router": _lasting(lambda lab, *_: _dropping(lab, ["router"])),

@@ -35,11 +35,11 @@ from hosts import HOSTS
 from judgement import Harm
 from lab import SOURCE
 from lines import Line, compare, judged, shrunk, simulated
-from players import Players
+from players import Players, cannot_play
 from report import Report, complaints, exit_code, row
 from sandbox import LabError
 from situation import DATABASES, fixed, parse
-from situation_lab import NEED_NBD, cannot_play
+from situation_lab import NEED_NBD
 from table import print_table
 
 PAF = "/usr/lib/ocf/resource.d/heartbeat/pgsqlms"

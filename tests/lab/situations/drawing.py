@@ -3,7 +3,7 @@
 import random
 from dataclasses import replace
 
-from situation import DEFAULTS, NEEDS_FAULT, OF_A_HOST, OF_THE_VOLUME, SECOND_FAULT, Situation, tenths
+from situation import DEFAULTS, NEEDS_FAULT, OF_A_HOST, OF_THE_VOLUME, RECENT_CHANGES, SECOND_FAULT, Situation, tenths
 
 # Each value with its weight. Most keys mostly have their default, so that a line has a few oddities and not all.
 LAYOUT = {
@@ -35,6 +35,8 @@ SECONDS = (4, 12, 25, 25, 45)
 BRIEF_SECONDS = (2.4, 3.6, 10, 25)
 BOOT_S = 10
 AFTER = (0, 0, 0, 1, 3, 10, 20)
+AGO = (0.2, 1, 3, 5, 12)
+MONITOR = (0.5, 2, 2, 5, 9.5)
 
 
 def _pick(dice, weights):
@@ -60,8 +62,30 @@ def draw_fault(dice, layout, kinds):
     return kind, on, dice.choice(("active", "active", "passive")), max(seconds, BOOT_S * (kind in ("shutdown", "death")))
 
 
+def _additions(dice, it):
+    """Each with its share of the lines in which it makes sense. A change matters most to NetworkManager's drop-in."""
+    is_managed, change = it.host == "nm", {"ago": dice.choice(AGO)}
+    if it.change == "none":
+        yield 0.3 if is_managed else 0.01, {**change, "change": "stonith", "stonith": dice.choice(("off", it.stonith))}
+        yield 0.4 if is_managed else 0.02, {**change, "change": "node"}
+        if it.networks in ("one", "two-links"):
+            yield 0.5 if is_managed else 0.01, {**change, "change": "link", "networks": "two-links"}
+    yield 0.12, {"agent": "watching", "monitor": dice.choice(MONITOR)}
+    yield 0.06, {"spare": "broken"}
+    yield 0.04, {"addresses": "leased"}
+    yield 0.4 if it.fault == "address" else 0.015, {"addresses": "leased", "fault": "lease"}
+
+
 def draw(seed):
-    """The same seed gives the same situation."""
+    """The same seed gives the same situation. The additions have their own dice, so that a new one leaves the other lines as they are."""
+    dice, situation = random.Random(f"additions-{seed}"), _plain_draw(seed)
+    for share, words in _additions(dice, situation):
+        if dice.random() < share and not (more := _tidy(replace(situation, **words))).flaw():
+            situation = more
+    return situation
+
+
+def _plain_draw(seed):
     dice = random.Random(seed)
     layout, has_second = _layout(dice), dice.random() < SECOND_SHARE
     while True:
@@ -78,7 +102,7 @@ def draw(seed):
 def _tidy(it):
     """Drops the words that another change has left without a meaning."""
     idle = [key for key, kinds in NEEDS_FAULT.items() if not it.has(*kinds)]
-    return it.without(*idle, *["winner"] * (not it.has_race), *["nics"] * (len(it.all_networks) == 1))
+    return it.without(*idle, *["winner"] * (not it.has_race), *["nics"] * (len(it.all_networks) == 1), *["ago"] * (it.change not in RECENT_CHANGES))
 
 
 def _simpler(it):

@@ -30,6 +30,7 @@ class Harm(str, enum.Enum):
     LATE = "late"
     NO_FAILOVER = "no failover"  # a client waits longer, and the service stays where the control moves it
     STAYS_DOWN = "stays down"
+    BETWEEN = "between"  # a connection between the nodes waits longer
     FENCING = "fencing"
     RACE = "race"
     MOVE = "move"
@@ -82,6 +83,17 @@ def _times(ours, control, bound_s):
             yield Finding(Harm.STATUS, f"the status says protected while {client} is kept without service")
 
 
+def _connections(ours, control, bound_s):
+    """Only while both nodes run in both clusters, since a fencing has its own rule. What is left of a run earns no gain."""
+    absences = [*ours.absences, *control.absences]
+    if ours.fenced != control.fenced:  # a boot ends some faults
+        absences = [(gone, math.inf) for gone, _ in absences]
+    for network in sorted(ours.between.keys() & control.between.keys()):
+        ours_s, control_s = (each.unconnected_s(network, absences) for each in (ours, control))
+        text = f"the connection of n1 and n2 on {network} waits {ours_s:.1f} s, above {control_s:.1f} + {bound_s:g}"
+        yield from _missed(Harm.BETWEEN, text, ours_s - control_s, bound_s)
+
+
 def _moves(ours, control, bound_s, needed):
     """A control that fences the healthy node leaves the service where no client reaches it. A move that ends that outage is right."""
     for service, places in sorted(ours.places.items()):
@@ -126,7 +138,7 @@ def _remains(ours, control):
 def harms(ours: Phase, control: Phase, bound_s, needed_moves=0, right_winner=None, price_s=0):
     """In what one part of a run is worse than that of its control."""
     return [*_times(ours, control, bound_s + price_s), *_moves(ours, control, bound_s, needed_moves), *_fencings(ours, control, right_winner),
-            *_doubles(ours, control, bound_s), *_remains(ours, control)]
+            *_connections(ours, control, bound_s + price_s), *_doubles(ours, control, bound_s), *_remains(ours, control)]
 
 
 def _bound_s(run):
@@ -257,6 +269,7 @@ def _lost_stay(situation, fault):
         return "nothing must move, no node be fenced, and no session break"
     # TCP doubles its wait after each attempt, so a session can take as long again to notice that the way is open.
     pauses = [*((client, end - begin, situation.pause) for client, found in fault.outages.items() for begin, end in found),
+              *((f"the connection on {network}", end - begin, situation.pause) for network, found in fault.between.items() for begin, end, share in found if share == 1),
               *((f"the session of {name}", pause_s, 2 * situation.pause) for name, pause_s in fault.sessions.items())]
     return next((f"{who} pauses for {pause_s:.1f} s, above {most_s:.1f}" for who, pause_s, most_s in pauses if pause_s > most_s), None)
 

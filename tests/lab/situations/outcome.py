@@ -12,6 +12,8 @@ class Phase:
     outages: dict = field(default_factory=dict)  # by client: (begin, end). Empty if this part was not played
     scattered_s: dict = field(default_factory=dict)  # by client: the time of the connections that were lost outside these
     down: list = field(default_factory=list)  # the clients without service at the end
+    between: dict = field(default_factory=dict)  # by network: (begin, end, share) of what a connection of n1 and n2 loses; only simulated
+    absences: list = field(default_factory=list)  # (begin, end) while one of these two is off or frozen
     fenced: list = field(default_factory=list)  # a name for each time
     asked_s: dict = field(default_factory=dict)  # by node: when it asked for the first of these, or else when that was done
     parted_s: dict = field(default_factory=dict)  # by node: when its Corosync first gave another up, if it did
@@ -35,6 +37,15 @@ class Phase:
 
     def unserved_s(self, client, until=math.inf):
         return self.scattered_s.get(client, 0) + sum(min(end, until) - min(begin, until) for begin, end in self.outages.get(client, ()))
+
+    def unconnected_s(self, network, absences):
+        """Outside these, which may overlap."""
+        total_s = 0
+        for begin, end, share in self.between.get(network, ()):
+            for gone, back in (*sorted(absences), (math.inf, math.inf)):
+                total_s += share * max(0, min(end, gone) - begin)
+                begin = max(begin, back)
+        return total_s
 
     def longest_s(self):
         return max(map(self.unserved_s, self.outages), default=0)

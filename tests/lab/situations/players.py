@@ -12,11 +12,13 @@ import threading
 import time
 from concurrent.futures import Future, ThreadPoolExecutor
 
+import situation_lab
 from lab import SOURCE, build_dir
 from measure import RESULT
 from outcome import Run
 from pacemaker import newest_agents
 from sandbox import LabError, user_folder
+from situation import DEFAULTS, RECENT_CHANGES
 
 HERE = pathlib.Path(__file__).parent
 KEPT = pathlib.Path(user_folder("diskhb-lab-controls"))
@@ -30,6 +32,16 @@ PACKAGES = ("corosync", "corosync-qdevice", "pacemaker", "resource-agents", "res
             "apache2-bin", "postgresql")
 # Clusters need the processors most while they start.
 START_APART_S = 8
+
+
+def cannot_play(it):
+    """Why only the simulator can play a situation, or None."""
+    keys = [key for key in ("addresses", "agent", "monitor", "spare") if getattr(it, key) != DEFAULTS[key]]
+    if keys := keys + ["change"] * (it.change in RECENT_CHANGES):
+        return f"the lab has no player for {keys[0]}={getattr(it, keys[0])}"
+    if it.has("lease") and it.host != "static":
+        return "the lab ends a lease by deleting the address, which a network manager would put back"
+    return situation_lab.cannot_play(it)
 
 
 def _digest(paths, *more):

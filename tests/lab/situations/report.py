@@ -9,8 +9,8 @@ import sys
 import known
 import law
 from judgement import Verdict
+from players import cannot_play
 from situation import fixed, parse
-from situation_lab import cannot_play
 from stalls import NEAR_MISS
 from table import print_table
 

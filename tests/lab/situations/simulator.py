@@ -6,10 +6,11 @@ import subprocess
 
 from lab import build_dir
 from outcome import Phase, Run
-from situation import DATABASES, SERVICES
+from situation import DATABASES, RECENT_CHANGES, SERVICES
 
 PROGRAM = "tests/sim/situations/situation_sim"
 AS_TYPED = ("name", "chance", "nodes", "stonith", "nics", "room", "gateway", "switch", "host", "server", "rule", "relay", "sensor", "before",
+            "addresses", "ago", "agent", "monitor", "spare",
             "drops", "way", "late", "down", "up", "token_s", "favourite", "links", "default_route", "serves_on", "places")
 
 
@@ -35,6 +36,7 @@ def request(situation, arm, is_traced=False):
                  "is_database": situation.services in DATABASES} for each in SERVICES[situation.services]]
     return {**{key: getattr(situation, key) for key in AS_TYPED}, "arms": [arm], "trace": is_traced, "services": services,
             "cluster": "qnetd" if situation.has_qnetd else situation.cluster, "networks": situation.all_networks, "tools": situation.tools_network,
+            "change": situation.change if situation.change in RECENT_CHANGES else "none",
             "shape": situation.networks if situation.networks in ("bridge", "ipv6", "mesh") else "plain",
             "faults": [each._asdict() for each in situation.faults]}
 

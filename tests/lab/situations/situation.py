@@ -60,7 +60,7 @@ MADE_UP = {
 # An interrupted transition keeps `web` down until `other` has started.
 TWO = (Service("web", (2, 2), start_s=2), Service("other", start_s=15))
 SERVICES = {**MADE_UP, "two": TWO, "apache": (Service("web", needs_network=True, agent="apache"),), **{name: (each,) for name, each in DATABASES.items()}}
-OF_A_NODE = ("cable", "silent", "firewall", "peer", "loss", "light-loss", "address", "cable-and-lun", "flap", "probes", "full-nic")
+OF_A_NODE = ("cable", "silent", "firewall", "peer", "loss", "light-loss", "address", "lease", "cable-and-lun", "flap", "probes", "full-nic")
 OF_A_SWITCH = ("switch", "switch-by-port", "switch-late", "switch-hangs")
 OF_A_HOST = ("shutdown", "death", "pause", "diskhbd")
 OF_THE_VOLUME = ("lun", "stall")
@@ -71,12 +71,14 @@ OF_AN_UPLINK = ("cable", "silent", "loss", "flap")
 FILTERS = ("silent", "firewall", "loss", "light-loss", "switch-hangs")
 BY_PORT = ("switch-by-port", "switch-late")
 OF_A_WHOLE_TRUNK = ("cable", "cable-and-lun", "flap", "switch", *BY_PORT)
-PARTING = ("cable", "silent", "firewall", "peer", "loss", "address", "cable-and-lun", "flap", *OF_A_SWITCH)
+PARTING = ("cable", "silent", "firewall", "peer", "loss", "address", "lease", "cable-and-lun", "flap", *OF_A_SWITCH)
 ONLY_DISKHB = ("lun", "stall", "diskhbd")
 GUESTS = ("guest", "sr-iov")
 DAEMONS = ("corosync", "pacemakerd", "based", "fenced", "execd", "attrd", "schedulerd", "controld")
 # The controller ends with each of these. Its node is fenced, unless it is back before the DC has decided.
 RACING = ("based", "execd", "schedulerd", "controld")
+# The line describes the cluster after such a change.
+RECENT_CHANGES = ("stonith", "link", "node")
 FULL_SET_UP = {"cluster": "tie-breaker", "relay": "yes"}
 _NETWORKS = ("clients", "cluster", "management", "guests", "uplink", "all")
 VALUES = {
@@ -86,11 +88,14 @@ VALUES = {
     "gateway": ("plain", "absent", "mute", "limited", "each-room", "first-hop", "routed"),
     "switch": ("plain", "guarding", "proxy-arp", "cloud"),
     "host": ("static", "networkd", "nm"),
+    "addresses": ("fixed", "leased"),
     "stonith": ("on", "delayed", "off", "fabric", "aside"),
-    "change": ("none", "token", "qnetd", "cib"),
+    "change": ("none", "token", "qnetd", "cib", *RECENT_CHANGES),
     "relay": ("no", "yes"),
     "sensor": ("sound", "no-probes", "stale", "blind"),
     "services": tuple(SERVICES),
+    "agent": ("plain", "watching"),
+    "spare": ("sound", "broken"),
     "server": ("host", "container", "bare", *GUESTS),
     "place": ("both", "far", "rooms"),
     "clients": ("connections", "sessions"),
@@ -112,7 +117,8 @@ VALUES = {
 }
 # The least and the most. Times may have one decimal.
 COUNTS = {"nodes": (2, 8), "room": (0, 7), "chance": (0, 999999999)}
-TIMES = {"seconds": (1, 600), "after": (0, 600), "lasts": (1, 600), "late": (1, 600), "down": (0.2, 60), "up": (0.2, 60), "pause": (1, 600)}
+TIMES = {"seconds": (1, 600), "after": (0, 600), "lasts": (1, 600), "late": (1, 600), "down": (0.2, 60), "up": (0.2, 60), "pause": (1, 600),
+         "ago": (0.1, 600), "monitor": (0, 10)}
 
 
 class Fault(NamedTuple):
@@ -134,11 +140,16 @@ class Situation:
     gateway: str = "plain"
     switch: str = "plain"
     host: str = "static"
+    addresses: str = "fixed"
     stonith: str = "on"
     change: str = "none"
+    ago: float = 5
     relay: str = "no"
     sensor: str = "sound"
     services: str = "quick"
+    agent: str = "plain"
+    monitor: float = 2
+    spare: str = "sound"
     server: str = "host"
     place: str = "both"
     clients: str = "connections"
@@ -215,6 +226,10 @@ class Situation:
         return ("near",) * (self.place != "far") + ("far",) * (self.default_route == self.serves_on) + ("room",) * (self.place == "rooms")
 
     @property
+    def has_virtual_ip(self):
+        return self.server in ("host", "container")
+
+    @property
     def has_qnetd(self):
         return "qnetd" in (self.cluster, self.change)
 
@@ -246,7 +261,8 @@ class Situation:
 
     def _unserved_until_s(self, node):
         """When the clients reach a node again; 0 if that is before a race to fence can begin."""
-        harmless = ("peer", *FILTERS * (self.drops in ("udp", "corosync")))
+        keeps_clients = node == 1 and self.has_virtual_ip and "far" not in self.places
+        harmless = ("peer", *FILTERS * (self.drops in ("udp", "corosync")), *["lease"] * keeps_clients)
         ends_s = [each.at_s + each.seconds + (each.kind in BY_PORT) * (PORTS_APART_S + self.late * (node == 1)) for each in self.faults
                   if (each.node == node or each.kind in OF_A_SWITCH) and (each.kind == "pause" or self.hits(each, self.serves_on) and each.kind not in harmless)]
         return max((each for each in ends_s if each >= self.detection_s), default=0)
@@ -292,6 +308,10 @@ def _flaws_of_layout(it):
         yield f"cluster={it.cluster} needs an even number of nodes"
     if it.change == "qnetd" and (it.nodes, it.cluster) != (2, "plain"):
         yield "change=qnetd needs two nodes and cluster=plain"
+    if it.change == "link" and it.networks != "two-links":
+        yield "change=link needs networks=two-links"
+    if it.change == "node" and (it.nodes == 2 or it.cluster != "plain"):
+        yield "change=node needs nodes=3 or more, and cluster=plain"
     if it.room >= it.nodes:
         yield f"room={it.room} leaves no node in the main room"
     if not it.room and (it.gateway in ("each-room", "routed") or it.place == "rooms"):
@@ -328,6 +348,8 @@ def _flaws_of_services(it):
         yield "a former primary would need an administrator before it returns"
     if it.services not in MADE_UP and (it.clients, it.server) != ("connections", "host"):
         yield f"services={it.services} has its own clients and server"
+    if it.agent == "watching" and not it.has_virtual_ip:
+        yield "agent=watching needs a virtual IP: server=host or container"
     if it.clients == "sessions" and (it.server, it.place) != ("host", "both"):
         yield "clients=sessions needs the defaults of server and place"
 
@@ -338,6 +360,8 @@ def _flaws_of_words(it):
             yield f"{key}= needs fault={' or '.join(kinds)}"
     if it.then == "nothing" and any(getattr(it, key) != DEFAULTS[key] for key in SECOND_FAULT):
         yield "then-on, then-node, after and lasts need then="
+    if it.ago != DEFAULTS["ago"] and it.change not in RECENT_CHANGES:
+        yield f"ago= needs change={' or '.join(RECENT_CHANGES)}"
     if it.respawn != "by-chance" and it.daemon not in RACING:
         yield f"respawn={it.respawn} needs fault=kill, and daemon={' or '.join(RACING)}"
     if it.pause != DEFAULTS["pause"] and it.must != "stay":

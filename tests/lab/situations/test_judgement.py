@@ -220,6 +220,26 @@ class Rules(Judging):
         self.assert_breach("runs twice for 40", changed(control, twice_s={"web": 40}), control)
         self.assert_breach("left on two nodes", changed(control, left_twice=["web"]), control)
 
+    def test_the_connection_of_the_nodes_waits_no_longer_than_in_the_control(self):
+        def losing(*losses, **more):
+            return changed(UNHARMED, between={"clients": losses}, **more)
+
+        self.assertIs(self.verdict(losing((0, 4, 1)), losing()), Verdict.SAME)
+        self.assert_breach("connection of n1 and n2 on clients waits 9.0 s", losing((0, 9, 1)), losing())
+        self.assert_breach("waits 20.0 s, above 10.0", losing((0, 20, 1)), losing((0, 20, 0.5)))
+        self.assertIs(self.verdict(losing(), losing((0, 25, 1))), Verdict.SAME)
+        self.assertIn("connection on clients pauses for 3.0 s", lost_lead(parse("must=stay"), losing((0, 3, 1)), Verdict.SAME, []))
+
+    def test_the_connection_counts_only_while_both_nodes_run_in_both_clusters(self):
+        ours = changed(UNHARMED, between={"clients": [(0, 25, 1)]})
+        control = changed(UNHARMED, between={"clients": [(0, 7, 1), (17, 25, 1)]}, absences=[(7, 17)])
+        self.assertIs(self.verdict(ours, control), Verdict.SAME)
+        self.assertEqual(ours.fault.unconnected_s("clients", [(9, 12), (7, 17), (15, 20), (30, 40)]), 12)
+        self.assertIs(self.verdict(ours, UNHARMED), Verdict.SAME)
+        cured = changed(control, between={"clients": [(0, 5, 1)]})
+        self.assert_breach("waits 15.0 s, above 5.0", ours, cured)
+        self.assertIs(self.verdict(ours, changed(cured, fenced=["n2"])), Verdict.BETTER)
+
     def test_no_row_may_be_lost(self):
         for agent in ("paf", "pgsql"):
             self.assert_breach("1 confirmed rows", changed(FAILS_OVER, lost_rows=1), FAILS_OVER, line=DATABASE + agent)

@@ -6,9 +6,9 @@ from dataclasses import replace
 import drawing
 import known_harms
 from drawing import draw, shrink
+from players import cannot_play
 from simulator import is_modelled
-from situation import DAEMONS, FULL_SET_UP, VALUES, expand, fixed, parse
-from situation_lab import cannot_play
+from situation import DAEMONS, FULL_SET_UP, RECENT_CHANGES, VALUES, expand, fixed, parse
 
 
 class Lines(unittest.TestCase):
@@ -22,6 +22,10 @@ class Lines(unittest.TestCase):
         self.assertEqual([name for name, each in fixed("short", "release").items() if cannot_play(each)], [])
         self.assertEqual([name for name, each in fixed("short", "simulated").items() if not is_modelled(each)], [])
         self.assertEqual(len(fixed("short", "simulated", "release")), len(fixed()))
+
+    def test_a_real_cluster_refuses_what_it_would_leave_out(self):
+        for line in ("change=stonith", "agent=watching", "spare=broken", "addresses=leased", "monitor=5"):
+            self.assertIn(line, cannot_play(parse(line)))
 
     def test_the_known_failures_can_be_read(self):
         names = [each.name for each in known_harms.entries()]
@@ -48,7 +52,8 @@ class Lines(unittest.TestCase):
     def test_drawn_lines_can_be_typed_and_have_every_value(self):
         drawn = list(map(draw, range(1, 1001)))
         self.assertEqual([parse(f"{each.name} {each}") for each in drawn], list(map(draw, range(1, 1001))))
-        for key, values in {**drawing.LAYOUT, **drawing.DETAILS, "fault": drawing.KINDS, "on": VALUES["on"]}.items():
+        for key, values in {**drawing.LAYOUT, **drawing.DETAILS, "fault": {*drawing.KINDS, "lease"}, "change": {*drawing.LAYOUT["change"], *RECENT_CHANGES},
+                            **{key: VALUES[key] for key in ("on", "addresses", "agent", "spare")}}.items():
             self.assertEqual({getattr(each, key) for each in drawn}, set(values), key)
         self.assertEqual({each.then for each in drawn}, {"nothing", *drawing.KINDS})
         self.assertTrue(all(map(is_modelled, drawn)))
@@ -67,7 +72,9 @@ class Lines(unittest.TestCase):
                             ("stonith=fabric", "nodes=3"), ("late=9", "switch-by-port"), ("on=cluster", "has no on=cluster"), ("a b", "'b'"),
                             ("../b", "a name has"), ("daemon=execd", "needs fault=kill"), ("fault=kill respawn=late", "daemon=based"),
                             ("nodes=9", "2 to 8"), ("nodes=2.5", "no decimals"), ("room=2", "main room"), ("after=3", "need then="),
-                            ("then=cable then-on=uplink", "has no on=uplink"), ("drops=udp", "needs fault=silent"), ("gateway=absent place=far", "needs a gateway")):
+                            ("then=cable then-on=uplink", "has no on=uplink"), ("drops=udp", "needs fault=silent"), ("gateway=absent place=far", "needs a gateway"),
+                            ("change=link", "two-links"), ("change=node", "nodes=3"), ("ago=3", "needs change="),
+                            ("agent=watching server=bare", "a virtual IP")):
             with self.assertRaisesRegex(ValueError, cause):
                 parse(line)
 

@@ -4,8 +4,8 @@ add_library(situation_models STATIC kernel.cpp knet.cpp manager.cpp outsiders.cp
 target_link_libraries(situation_models PUBLIC diskhb_net)
 use_headers(diskhb_library_headers situation_models)
 
-add_library(situation_world STATIC daemon.cpp daemon_traffic.cpp set_up.cpp world.cpp)
-target_link_libraries(situation_world PUBLIC situation_models diskhb_traffic)
+add_library(situation_world STATIC attributes_unit.cpp daemon.cpp daemon_traffic.cpp set_up.cpp world.cpp)
+target_link_libraries(situation_world PUBLIC situation_models diskhb_pacemaker diskhb_traffic)
 
 add_library(situation_protocol STATIC protocol.cpp)
 target_link_libraries(situation_protocol PUBLIC situation_world)

@@ -13,6 +13,7 @@ constexpr time beat_age = 50ms;
 // A ring that has carried a split for so long has had its proof.
 constexpr time proof_held = 500ms;
 constexpr time peer_timeout = 1s;
+constexpr time marks_interval = 1s;
 constexpr std::chrono::microseconds round_trip{200};
 constexpr time receipt_time = 10ms;
 constexpr std::uint32_t datagram_bytes = 1472;
@@ -112,6 +113,12 @@ void simulated_daemon::step() {
 
 // --- path_service.
 
+void simulated_daemon::take_marks(const paths::carrier_facts& marks) {
+    if ((at_.now - joins_at_) % marks_interval == 0s) {
+        carrier_ = marks;
+    }
+}
+
 void simulated_daemon::step_paths() {
     paths_.look(corosync_, around_.services.is_online(node_), now());
     paths::path_reading reading{.findings = {}, .own = *seen_.own, .own_age = tick};
@@ -124,6 +131,7 @@ void simulated_daemon::step_paths() {
     reading.findings = probes_.findings();
     review_flows(reading.findings);
     reading.has_tap = true;
+    reading.carrier = carrier_;
     reading.has_uncarried_subnet = has_uncarried_subnet_;
     seen_.peers = std::make_shared<const sensor::peer_states>(paths_.decide(
         std::move(reading),
@@ -170,7 +178,7 @@ void simulated_daemon::ask_corosync() {
     for (corosync::node_links& other : corosync_.links.others) {
         for (unsigned link = 0; link < around_.links.links(); ++link) {
             corosync::link_state& state = other.links.at(link);
-            state.enabled = true;
+            state.enabled = at_.has_link(link);
             state.connected = around_.links.is_up(node_, other.node_id - 1, link);
         }
         other.reachable = std::ranges::any_of(other.links, &corosync::link_state::connected);
@@ -191,7 +199,8 @@ sensor::probe_rounds::dispatch simulated_daemon::send_probe(
     const auto [network, to] = address_plan::place_of(path.address);
     const ringd::peer_probe& probe = datagram.probe;
     const auto serial = static_cast<unsigned>(probe.token % 2 * 2 + (probe.is_reply ? 1 : 0));
-    simulated_daemon* const other = running(to);
+    // A node whose lease has ended may name its virtual IP, where no probe passes.
+    simulated_daemon* const other = to < nodes_most ? running(to) : nullptr;
     if (other != nullptr && around_.wires.passes(node_, to, network, packet::probe, serial) &&
         other->probes_.knows(probe)) {
         other->probes_.take(datagram, now() + round_trip / 2);
@@ -279,6 +288,9 @@ void simulated_daemon::tell_reasons() {
         }
         tell(fmt::format("ring to n{}", node_id), text + (choice.muted != 0 ? ", muted" : ""));
     }
+    for (const auto& [address, state] : peers_.paths()) {
+        tell("route to " + net::to_string(address), state.is_on_ring ? "ring" : "network");
+    }
     tell("uncarried", peers_.why_uncarried());
     for (const auto& [name, port] : relay_.covered()) {
         const std::uint32_t neighbour = port.policy.neighbour();
@@ -334,7 +346,10 @@ void simulated_daemon::ask(const sensor::outgoing_question& one) {
     if (one.kind == frame) {
         return broadcast(network, one.token);
     }
-    const unsigned whom = address_plan::place_of(one.address).who;
+    const unsigned whom = around_.others.holder_of(one.address);
+    if (whom == hosts_most) {
+        return;
+    }
     const sensor::answer reply{one.kind, one.interface_index, one.address, one.token,
                                plan_.shown_mac_of(whom, network)};
     if (one.kind == relayed_ping) {

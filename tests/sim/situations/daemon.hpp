@@ -47,6 +47,13 @@ class simulated_daemon {
     bool has_volume() const;
     const paths::path_outcome& outcome() const { return paths_.outcome(); }
 
+    // manager_watch reads the marks of diskhb-attributes once a second.
+    void take_marks(const paths::carrier_facts& marks);
+    // Whether `peers` routes the traffic for this address into the ring, and whether that passes
+    // it.
+    bool routes_to_ring(const net::ip_address& address) const;
+    bool tunnels_to(unsigned node, unsigned network) const;
+
     // A packet of knet that this node sends. Both return whether it arrives, on whichever way.
     bool send_by_ring(unsigned to, bool is_data);
     bool send_by_network(unsigned to, unsigned link, bool is_data, bool arrives);
@@ -127,6 +134,7 @@ class simulated_daemon {
     std::vector<paths::ring_reading> rings_;
 
     ringd::link_monitor::answer corosync_;
+    paths::carrier_facts carrier_;
     sensor::probe_rounds probes_;
     by_node<std::array<std::unique_ptr<tapped_flow>, knet::links_most>> flows_{};
     notes::packet_mark marks_ = 0;

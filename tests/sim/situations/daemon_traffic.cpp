@@ -31,6 +31,23 @@ void simulated_daemon::step_peers() {
     survey(todo.subnets);
 }
 
+bool simulated_daemon::routes_to_ring(const net::ip_address& address) const {
+    const auto found = peers_.paths().find(address);
+    return found != peers_.paths().end() && found->second.is_on_ring;
+}
+
+// The other node needs its address, which its ring's interface may hold while it routes back.
+bool simulated_daemon::tunnels_to(unsigned node, unsigned network) const {
+    const simulated_daemon* const other = over_volume(node);
+    if (other == nullptr || has(shut_, node) || has(other->shut_, node_)) {
+        return false;
+    }
+    const auto back = other->peers_.paths().find(plan_.of(node_, network));
+    return back != other->peers_.paths().end() && back->second.is_allowed() &&
+           (around_.wires.has_address(node, network) ||
+            (back->second.wants_ring && traffic::may_hold(back->second.source)));
+}
+
 // No firewall of a situation looks at the ring's interface.
 void simulated_daemon::send_ring_probe(unsigned to, const ringd::peer_probe& probe) {
     simulated_daemon* const other = over_volume(to);
@@ -59,8 +76,9 @@ void simulated_daemon::survey(const traffic::subnet_actions& todo) {
         }
     }
     for (const auto& each : todo.questions) {
-        const auto [network, whom] = address_plan::place_of(each.whom);
-        if (around_.others.answers(node_, whom, network, packet::arp)) {
+        const unsigned network = address_plan::place_of(each.whom).network;
+        const unsigned whom = around_.others.holder_of(each.whom);
+        if (whom != hosts_most && around_.others.answers(node_, whom, network, packet::arp)) {
             found.arp_answers.push_back(
                 {each.interface_index, {each.whom, plan_.shown_mac_of(whom, network)}});
         }

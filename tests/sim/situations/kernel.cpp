@@ -49,6 +49,29 @@ int kernel::interface_of(unsigned network) const {
            (plan_.has_bridge(network) ? address_plan::first_bridge : address_plan::first_port);
 }
 
+std::string kernel::port_name(unsigned network) const {
+    return fmt::format("{}{}", at_.the.nics == nics_kind::trunk ? "vlan" : "eth", network);
+}
+
+std::string kernel::interface_name(unsigned network) const {
+    return plan_.has_bridge(network) ? fmt::format("br{}", network) : port_name(network);
+}
+
+// As read_host_network(), which does not count the drop-in for NetworkManager.
+void kernel::add_own_address(unsigned network, int index, net::host_network& found) const {
+    const line& the = at_.the;
+    add_address(found, index, plan_.of(node_, network), plan_.prefix_bits());
+    found.addresses.back().is_leased = the.has_leases;
+    if (the.has_leases || the.has_network_manager) {
+        found.losing_addresses.insert(index);
+    } else if (the.addresses_last) {
+        found.losing_own_addresses.insert(index);
+    }
+    if (the.has_network_manager && !the.has_leases) {
+        found.keepable.insert(index);
+    }
+}
+
 net::host_network kernel::tables() const {
     const line& the = at_.the;
     net::host_network found;
@@ -62,12 +85,9 @@ net::host_network kernel::tables() const {
             continue;
         }
         const int index = add_links(network, found);
-        if (wires_.loses_addresses(network)) {
-            found.losing_addresses.insert(index);
-        }
         if (wires_.has_address(node_, network)) {
             const net::ip_address own = plan_.of(node_, network);
-            add_address(found, index, own, plan_.prefix_bits());
+            add_own_address(network, index, found);
             if (the.default_route == network) {
                 found.gateways.push_back({{{own.family}, 0},
                                           plan_.of(wires_.gateway_of(node_, network), network),
@@ -92,14 +112,13 @@ int kernel::add_links(unsigned network, net::host_network& found) const {
     const bool is_lit = wires_.has_carrier(node_, network);
     const bool is_vlan = at_.the.nics == nics_kind::trunk;
     const net::mac_address mac = plan_.mac_of(node_, network);
-    auto port = link_named(fmt::format("{}{}", is_vlan ? "vlan" : "eth", network),
-                           address_plan::first_port + static_cast<int>(network), is_lit,
-                           is_vlan ? "vlan" : "", mac);
+    auto port = link_named(port_name(network), address_plan::first_port + static_cast<int>(network),
+                           is_lit, is_vlan ? "vlan" : "", mac);
     port.parent = is_vlan ? address_plan::trunk_nic : 0;
     if (plan_.has_bridge(network)) {
         port.master = interface_of(network);
         found.links.push_back(
-            link_named(fmt::format("br{}", network), port.master, is_lit, "bridge", mac));
+            link_named(interface_name(network), port.master, is_lit, "bridge", mac));
     }
     found.links.push_back(std::move(port));
     return interface_of(network);
@@ -113,11 +132,8 @@ void kernel::add_mesh(unsigned network, net::host_network& found) const {
         const int index = address_plan::first_cable + static_cast<int>(other);
         found.links.push_back(link_named("to" + name_of(other), index, has_cable_to(other, network),
                                          "", plan_.mac_of(node_, networks_most + other)));
-        if (wires_.loses_addresses(network)) {
-            found.losing_addresses.insert(index);
-        }
         if (wires_.has_address(node_, network)) {
-            add_address(found, index, plan_.of(node_, network), plan_.prefix_bits());
+            add_own_address(network, index, found);
             add_address(found, index, plan_.second_of(node_, network), plan_.prefix_bits());
         }
     }

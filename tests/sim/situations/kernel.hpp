@@ -19,10 +19,14 @@ class kernel {
     bool hangs() const;
     net::host_network tables() const;
     std::optional<net::way_to> way_to(const net::ip_address& destination) const;
+    // The one that has the addresses.
     int interface_of(unsigned network) const;
+    std::string interface_name(unsigned network) const;
 
   private:
     bool has_cable_to(unsigned other, unsigned mesh) const;
+    std::string port_name(unsigned network) const;
+    void add_own_address(unsigned network, int index, net::host_network& found) const;
     int add_links(unsigned network, net::host_network& found) const;
     void add_mesh(unsigned network, net::host_network& found) const;
     void add_services(int index, net::host_network& found) const;

@@ -25,7 +25,10 @@ knet::knet(stage& at, carrier carry)
             for (unsigned link = 0; link < links_; ++link) {
                 const unsigned which = (link + 1) << 8 | from << 4 | to;
                 const time first = at.now + at.phase(topic::knet, which, interval_of(link));
-                ends_[from][to][link] = {true, pong_count, first, at.now};
+                ends_[from][to][link] =
+                    at.has_link(link)
+                        ? link_end{true, pong_count, first, at.now}
+                        : link_end{.ping_at = at.the.changed_at, .lost_at = at.the.changed_at};
             }
         }
     }

@@ -19,7 +19,7 @@ class knet {
     // Returns whether the packet arrives.
     using carrier = std::function<bool(unsigned from, unsigned to, unsigned link, content what)>;
 
-    // All links begin up.
+    // All links begin up, but for one that the owner adds.
     knet(stage& at, carrier carry);
 
     void start(unsigned node);

@@ -31,12 +31,13 @@ BOOST_DEFINE_ENUM_CLASS(server_kind, host, container, bare, guest, sr_iov)
 BOOST_DEFINE_ENUM_CLASS(place_kind, near, far, room)
 BOOST_DEFINE_ENUM_CLASS(rule_kind, none, preferred, ping, apart)
 BOOST_DEFINE_ENUM_CLASS(sensor_kind, sound, no_probes, stale, blind)
+BOOST_DEFINE_ENUM_CLASS(change_kind, none, stonith, link, node)
 BOOST_DEFINE_ENUM_CLASS(drops_kind, all, ip, udp, corosync, tcp)
 BOOST_DEFINE_ENUM_CLASS(way_kind, both, in, out)
 // `switch_off` is the word "switch".
 BOOST_DEFINE_ENUM_CLASS(fault_kind, cable, flap, silent, firewall, peer, loss, light_loss, probes,
-    address, switch_off, switch_by_port, switch_late, switch_hangs, router, shutdown, death, pause,
-    lun, stall, cable_and_lun, diskhbd)
+    address, lease, switch_off, switch_by_port, switch_late, switch_hangs, router, shutdown, death,
+    pause, lun, stall, cable_and_lun, diskhbd)
 // clang-format on
 
 struct fault {
@@ -78,15 +79,24 @@ struct line {
     gateway_kind gateway = gateway_kind::plain;
     switch_kind switches = switch_kind::plain;
     std::optional<time> addresses_last;  // without a carrier, under a network manager
+    // It removes the virtual IPs too; systemd-networkd removes only its own addresses.
+    bool has_network_manager = false;
+    bool has_leases = false;
+
+    // The rest of the line describes the cluster after the change.
+    change_kind change = change_kind::none;
+    time changed_at{0};
 
     server_kind server = server_kind::host;
     unsigned serves_on = 0;
     std::vector<place_kind> places;
     rule_kind rule = rule_kind::none;
     std::vector<service> services;
+    bool watches_carrier = false;  // the agent of the virtual IPs
+    bool has_broken_spare = false;
+    time first_monitor{2000};
 
     bool has_relay = false;
-    bool removes_virtual_ip = false;  // with the addresses; systemd-networkd removes only its own
     sensor_kind sensor = sensor_kind::sound;
     bool has_blip = false;
     std::vector<fault> faults;
@@ -105,11 +115,19 @@ struct line {
     }
 };
 
+struct connection_loss {
+    time begin{0};
+    time end{0};
+    double share = 1;  // of the packets
+};
+
 // The members of Phase in tests/lab/situations/outcome.py.
 struct run_record {
     std::map<std::string, std::vector<std::pair<time, time>>> outages;
     std::map<std::string, double> scattered_s;
     std::vector<std::string> down;
+    std::map<std::string, std::vector<connection_loss>> between;
+    std::vector<std::pair<time, time>> absences;
     std::vector<std::string> fenced;
     std::map<std::string, time> asked;
     std::map<std::string, time> parted;

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "manager.hpp"
 
+#include <boost/container_hash/hash.hpp>
+
 namespace diskhb::situations {
 
 namespace {
 
+constexpr unsigned spare = 1;
 constexpr time start_up = 3s;  // from the start of Corosync until the node is online
 // The mean of real controllers, from a new membership to their first order.
 constexpr time reaction = 800ms;
@@ -13,7 +16,7 @@ constexpr time agent_time = 300ms;
 constexpr time dc_deadtime = 20s;
 constexpr time fence_delay = 5s;
 constexpr time fence_ping_interval = 200ms;
-constexpr time first_monitor = 2s;
+constexpr time first_ping = 2s;
 constexpr time monitor_interval = 10s;
 constexpr time stop_margin = 20s;
 constexpr time announcing = 1s;
@@ -31,10 +34,10 @@ manager::manager(stage& at, const wiring& wires, const totem& rings, const quoru
         member& own = nodes_[node];
         own.online_at = long_ago;
         own.services.resize(at.the.services.size());
-        own.ping.monitor_at = first_monitor;
+        own.ping.monitor_at = first_ping;
     }
     for (std::size_t index = 0; index < at.the.services.size(); ++index) {
-        nodes_[0].services[index] = {run_state::running, long_ago, first_monitor};
+        nodes_[0].services[index] = {run_state::running, long_ago, at.the.first_monitor};
         at.record.places[at.the.services[index].name] = {name_of(0)};
     }
 }
@@ -61,11 +64,13 @@ bool manager::shut_down(unsigned node) {
     return true;
 }
 
-void manager::take_nodes_on_ring(unsigned node, unsigned count) {
-    if (count < std::exchange(nodes_[node].nodes_on_ring, count)) {
-        for (instance& each : nodes_[node].services) {
-            each.is_banned &= !each.is_forgivable;
-        }
+// The probe finds a service that has failed to stop still running.
+void manager::clean_up(unsigned node, std::size_t index) {
+    instance& own = nodes_[node].services[index];
+    at_.tell("n{} cleans up {}", node + 1, at_.the.services[index].name);
+    own.ban.reset();
+    if (own.state == run_state::stop_failed) {
+        enter(node, index, run_state::running);
     }
 }
 
@@ -129,18 +134,27 @@ void manager::follow_action(unsigned node, std::size_t index) {
     instance& own = nodes_[node].services[index];
     const service& what = at_.the.services[index];
     const time passed = at_.now - own.since - agent_time;
-    if (own.state == run_state::starting && passed >= what.start) {
+    const auto fail = [&](failure::kind action, run_state state) {
+        own.ban = {action, action == failure::kind::monitor ? at_.now : own.since, at_.now};
+        enter(node, index, state);
+    };
+    if (own.state == run_state::starting && passed >= 0s && at_.the.has_broken_spare &&
+        node == spare) {
+        fail(failure::kind::start, run_state::failed);
+    } else if (own.state == run_state::starting && passed >= what.start) {
         enter(node, index, run_state::running);
     } else if (own.state == run_state::running && at_.now >= own.monitor_at) {
         own.monitor_at += monitor_interval;
-        if (at_.the.has_virtual_ip() && !has_address(node, index)) {
+        if (misses_carrier(node)) {
+            fail(failure::kind::monitor, run_state::failed);  // "not installed" is a hard error
+        } else if (at_.the.has_virtual_ip() && !has_address(node, index)) {
             enter(node, index, run_state::failed);
         }
     } else if (own.state == run_state::stopping && passed >= what.stop) {
         if (!what.needs_network || pings_(node, near_client, at_.the.serves_on)) {
             enter(node, index, run_state::stopped);
         } else if (passed >= what.stop + stop_margin) {
-            enter(node, index, run_state::stop_failed);
+            fail(failure::kind::stop, run_state::stop_failed);
         }
     }
 }
@@ -219,7 +233,7 @@ node_set manager::unclean(node_set online) const {
             std::ranges::contains(services, run_state::stop_failed, &instance::state);
         found |= is_lost || cannot_stop ? only(node) : 0;
     }
-    return at_.the.stonith == stonith_kind::off ? 0 : found;
+    return at_.has_fencing() ? found : 0;
 }
 
 void manager::follow_partition(node_set online) {
@@ -237,42 +251,95 @@ void manager::follow_partition(node_set online) {
         }
     }
     for (std::size_t index = 0; index < at_.the.services.size(); ++index) {
-        const bool runs_here = [&] {
-            for (node_set rest = online; rest != 0; rest &= rest - 1) {
-                if (has_service(lowest(rest), index)) {
-                    return true;
-                }
-            }
-            return false;
-        }();
         // A service that may run on a lost node waits for the fencing.
-        if (victims == 0 || runs_here) {
+        if (victims == 0 || active_among(online, index) != 0) {
             place(online, index);
         }
     }
 }
 
-bool manager::is_eligible(unsigned node, std::size_t index) const {
-    const member& own = nodes_[node];
-    return !own.is_leaving && !own.services[index].is_banned &&
-           (at_.the.rule != rule_kind::ping || own.ping.attribute);
+bool manager::misses_carrier(unsigned node) const {
+    return at_.the.watches_carrier && !wires_.has_carrier(node, at_.the.serves_on);
+}
+
+node_set manager::partition_of(unsigned node) const {
+    node_set found = only(node);
+    for (node_set rest = rings_.members(node); rest != 0; rest &= rest - 1) {
+        found |= at_.runs(lowest(rest)) && is_online(lowest(rest)) ? only(lowest(rest)) : 0;
+    }
+    return found;
+}
+
+node_set manager::active_among(node_set online, std::size_t index) const {
+    node_set found = 0;
+    for (; online != 0; online &= online - 1) {
+        found |= has_service(lowest(online), index) ? only(lowest(online)) : 0;
+    }
+    return found;
+}
+
+node_set manager::eligible_among(node_set online, std::size_t index, node_set pardoned) const {
+    node_set found = 0;
+    for (node_set rest = online; rest != 0; rest &= rest - 1) {
+        const unsigned node = lowest(rest);
+        const member& own = nodes_[node];
+        const bool is_eligible = votes_.is_quorate(lowest(online)) && !own.is_leaving &&
+                                 (!own.services[index].ban || has(pardoned, node)) &&
+                                 (at_.the.rule != rule_kind::ping || own.ping.attribute);
+        found |= is_eligible ? only(node) : 0;
+    }
+    return found;
+}
+
+// A service is sticky, unless the owner prefers another node.
+bool manager::may_stay(node_set active, node_set eligible) const {
+    const line& the = at_.the;
+    if ((the.rule == rule_kind::preferred || the.rule == rule_kind::apart) && has(eligible, 0)) {
+        eligible = only(0);
+    } else if (the.has_broken_spare && has(eligible, spare)) {
+        eligible &= only(0) | only(spare);
+    }
+    return size_of(active) == 1 && (active & eligible) != 0;
+}
+
+manager::transition manager::plan(unsigned node, std::size_t index, node_set pardoned) const {
+    const node_set online = partition_of(node);
+    const node_set active = active_among(online, index);
+    const node_set eligible = eligible_among(online, index, pardoned);
+    transition found;
+    for (node_set rest = active; rest != 0; rest &= rest - 1) {
+        const run_state state = nodes_[lowest(rest)].services[index].state;
+        const bool is_sound = state == run_state::starting || state == run_state::running ||
+                              has(pardoned, lowest(rest));
+        found.stops |= is_sound && may_stay(active, eligible) ? 0 : only(lowest(rest));
+        found.is_blocked |= state == run_state::stop_failed && !is_sound;
+    }
+    if (found.stops == active && eligible != 0) {
+        found.start = lowest(eligible);
+    }
+    return found;
+}
+
+std::optional<std::size_t> manager::revision(unsigned node) const {
+    const node_set online = partition_of(node);
+    std::size_t hash = online;
+    boost::hash_combine(hash, unclean(online));
+    for (std::size_t index = 0; index < at_.the.services.size(); ++index) {
+        boost::hash_combine(hash, eligible_among(online, index));
+        for (node_set rest = online; rest != 0; rest &= rest - 1) {
+            boost::hash_combine(hash, nodes_[lowest(rest)].services[index].since.count());
+        }
+    }
+    return rings_.delivers(node) ? std::optional(hash) : std::nullopt;
 }
 
 void manager::place(node_set online, std::size_t index) {
-    node_set active = 0;
-    node_set eligible = 0;
-    for (node_set rest = online; rest != 0; rest &= rest - 1) {
-        const unsigned node = lowest(rest);
-        active |= has_service(node, index) ? only(node) : 0;
-        eligible |= votes_.is_quorate(lowest(online)) && is_eligible(node, index) ? only(node) : 0;
-    }
-    const bool prefers_first =
-        (at_.the.rule == rule_kind::preferred || at_.the.rule == rule_kind::apart) &&
-        has(eligible, 0);
-    const bool may_stay = size_of(active) == 1 && (active & (prefers_first ? 1 : eligible)) != 0;
+    const node_set active = active_among(online, index);
+    const node_set eligible = eligible_among(online, index);
     for (node_set rest = active; rest != 0; rest &= rest - 1) {
         const run_state state = nodes_[lowest(rest)].services[index].state;
-        if (state == run_state::failed || (state == run_state::running && !may_stay)) {
+        if (state == run_state::failed ||
+            (state == run_state::running && !may_stay(active, eligible))) {
             enter(lowest(rest), index, run_state::stopping);
         }
     }
@@ -280,14 +347,13 @@ void manager::place(node_set online, std::size_t index) {
         return;
     }
     const unsigned node = lowest(eligible);
-    if (!at_.the.has_virtual_ip() || wires_.has_address(node, at_.the.serves_on)) {
+    if (!at_.the.has_virtual_ip() ||
+        (wires_.has_address(node, at_.the.serves_on) && !misses_carrier(node))) {
         enter(node, index, run_state::starting);
         return;
     }
-    // IPaddr2 finds no interface for its address.
-    instance& own = nodes_[node].services[index];
-    own.is_banned = true;
-    own.is_forgivable = nodes_[node].nodes_on_ring != 0;
+    // IPaddr2 finds no interface for its address, or no carrier.
+    nodes_[node].services[index].ban = {failure::kind::start, at_.now, at_.now};
     at_.tell("n{} {} fails to start", node + 1, at_.the.services[index].name);
 }
 
@@ -331,7 +397,7 @@ std::vector<std::string> manager::stuck() const {
     for (unsigned node = 0; node < at_.the.nodes; ++node) {
         for (std::size_t index = 0; index < at_.the.services.size(); ++index) {
             const instance& own = nodes_[node].services[index];
-            if (own.is_banned || own.state == run_state::stop_failed) {
+            if (own.ban) {
                 all.push_back(fmt::format("{} on n{}", at_.the.services[index].name, node + 1));
             }
         }

@@ -14,6 +14,19 @@ class manager {
     // Whether a ping of the node to this host is answered now.
     using pinger = std::function<bool(unsigned node, unsigned whom, unsigned network)>;
 
+    // What keeps a service from a node until a cleanup.
+    struct failure {
+        enum class kind { start, monitor, stop };
+        kind what = kind::start;
+        time began{0};
+        time ended{0};
+    };
+    struct transition {
+        node_set stops = 0;
+        std::optional<unsigned> start{};
+        bool is_blocked = false;
+    };
+
     // All services begin on the first node.
     manager(stage& at, const wiring& wires, const totem& rings, const quorum& votes, pinger pings);
 
@@ -21,8 +34,7 @@ class manager {
     void lose(unsigned node);  // with its power
     // Stops its services. Returns whether the node can be switched off now.
     bool shut_down(unsigned node);
-    // See rules::network_outlook.
-    void take_nodes_on_ring(unsigned node, unsigned count);
+    void clean_up(unsigned node, std::size_t index);
     // Returns the node that has been fenced just now.
     std::optional<unsigned> step();
 
@@ -32,6 +44,16 @@ class manager {
     bool announces(unsigned node, std::size_t index) const;
     bool serves(unsigned node, std::size_t index) const;
     bool is_online(unsigned node) const { return at_.now >= nodes_[node].online_at; }
+    const std::optional<failure>& failure_of(unsigned node, std::size_t index) const {
+        return nodes_[node].services[index].ban;
+    }
+    // The online members, as the node sees them.
+    node_set partition_of(unsigned node) const;
+    // What the scheduler of the node's partition would do with a service, if the `pardoned` nodes
+    // had no failure.
+    transition plan(unsigned node, std::size_t index, node_set pardoned) const;
+    // It differs whenever the CIB of the node's partition does. Unset while that takes no change.
+    std::optional<std::size_t> revision(unsigned node) const;
     // Whether nothing more would happen without a further fault.
     bool is_idle() const;
     // What needs an administrator.
@@ -44,8 +66,7 @@ class manager {
         time since = long_ago;
         time monitor_at{0};
         unsigned address_losses = 0;  // at its start
-        bool is_banned = false;       // a start has failed
-        bool is_forgivable = false;   // that was while the ring replaced a network
+        std::optional<failure> ban{};
     };
     // What a node's CIB says about each node.
     struct knowledge {
@@ -65,7 +86,6 @@ class manager {
         by_node<std::optional<time>> fences_at{};  // its orders, by victim
         std::vector<instance> services{};
         ping_agent ping{};
-        unsigned nodes_on_ring = 0;
     };
 
     void enter(unsigned node, std::size_t index, run_state state);
@@ -77,7 +97,10 @@ class manager {
     node_set unclean(node_set online) const;
     void place(node_set online, std::size_t index);
     void clear(unsigned victim, node_set told);
-    bool is_eligible(unsigned node, std::size_t index) const;
+    bool misses_carrier(unsigned node) const;
+    node_set active_among(node_set online, std::size_t index) const;
+    node_set eligible_among(node_set online, std::size_t index, node_set pardoned = 0) const;
+    bool may_stay(node_set active, node_set eligible) const;
 
     stage& at_;
     const wiring& wires_;

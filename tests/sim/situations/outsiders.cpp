@@ -33,6 +33,14 @@ bool outsiders::holds(unsigned node, const net::ip_address& address) const {
                              : who == node && wires_.has_address(node, network);
 }
 
+unsigned outsiders::holder_of(const net::ip_address& address) const {
+    unsigned who = address_plan::place_of(address).who;
+    for (unsigned node = 0; who == hosts_most && node < at_.the.nodes; ++node) {
+        who = holds(node, address) ? node : who;
+    }
+    return who;
+}
+
 // Between subnets, a route follows the address.
 bool outsiders::hears(unsigned from, unsigned to, unsigned network) const {
     const bool is_by_route = wires_.is_routed(network) && std::max(from, to) >= nodes_most;
@@ -164,7 +172,9 @@ double outsiders::serves(place_kind place, std::size_t service) {
                                                      : room_client;
     if (the.has_virtual_ip()) {
         const delivery found = deliver(who, plan_.of_service(service), packet::client, false);
-        return services_.serves(found.node, service) ? found.odds * found.odds : 0;
+        const bool has_route =
+            place != place_kind::far || !wires_.has_lost_lease(found.node, the.serves_on);
+        return has_route && services_.serves(found.node, service) ? found.odds * found.odds : 0;
     }
     double best = 0;
     for (unsigned node = 0; node < the.nodes; ++node) {

@@ -35,6 +35,8 @@ class outsiders {
     void step();
     // An ARP frame of a node.
     void speak(unsigned node, unsigned network, const net::neighbour_message& message);
+    // hosts_most for a virtual IP that no node has.
+    unsigned holder_of(const net::ip_address& address) const;
     // Whether a question that leaves by the node's own NIC is answered, by whomever.
     bool answers(unsigned node, unsigned whom, unsigned network, packet kind);
     // The same for a ping from this address through the relay.

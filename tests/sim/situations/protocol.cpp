@@ -90,7 +90,12 @@ void read_layout(const json& from, line& the) {
     read(from, "switch", the.switches);
     const std::array<std::optional<time>, 3> lasts{std::nullopt, 0s, 6s};
     the.addresses_last = lasts.at(choice(from, "host", {"static", "networkd", "nm"}));
-    the.removes_virtual_ip = from.at("host") == "nm";
+    the.has_network_manager = from.at("host") == "nm";
+    the.has_leases = choice(from, "addresses", {"fixed", "leased"}) != 0;
+    read(from, "change", the.change);
+    the.changed_at = the.change == change_kind::none ? 0s : -time_in(from, "ago", tick);
+    require(the.change != change_kind::link || the.links.size() > 1, "links", from.at("links"),
+            "a further link needs two");
     require(the.shape != shape_kind::mesh || the.nics == nics_kind::apart, "nics", from.at("nics"),
             "a mesh has a NIC for each cable");
 }
@@ -102,6 +107,9 @@ void read_services(const json& from, line& the) {
         the.places.push_back(word_in<place_kind>(each, "places"));
     }
     read(from, "rule", the.rule);
+    the.watches_carrier = choice(from, "agent", {"plain", "watching"}) != 0;
+    the.has_broken_spare = choice(from, "spare", {"sound", "broken"}) != 0;
+    the.first_monitor = time_in(from, "monitor");
     for (const json& each : from.at("services")) {
         the.services.push_back({each.at("name").get<std::string>(), time_in(each, "start_s"),
                                 time_in(each, "stop_s"), each.at("needs_network").get<bool>(),
@@ -171,6 +179,8 @@ json json_of(const run_record& run, bool has_trace) {
     json phase{{"outages", json::object()},
                {"scattered_s", json::object()},
                {"down", run.down},
+               {"between", json::object()},
+               {"absences", json::array()},
                {"fenced", run.fenced},
                {"asked_s", seconds_of(run.asked)},
                {"parted_s", seconds_of(run.parted)},
@@ -189,6 +199,15 @@ json json_of(const run_record& run, bool has_trace) {
     }
     for (const auto& [client, seconds] : run.scattered_s) {
         phase["scattered_s"][client] = std::round(seconds * 10) / 10;
+    }
+    for (const auto& [network, losses] : run.between) {
+        json& list = phase["between"][network] = json::array();
+        for (const auto& [begin, end, share] : losses) {
+            list.push_back({seconds_of(begin), seconds_of(end), share});
+        }
+    }
+    for (const auto& [begin, end] : run.absences) {
+        phase["absences"].push_back({seconds_of(begin), seconds_of(end)});
     }
     json whole{{"fault", std::move(phase)}};
     if (has_trace) {

@@ -2,8 +2,6 @@
 #include "set_up.hpp"
 
 #include "knet.hpp"
-#include "plugin/net/address_keeping.hpp"
-#include "plugin/net/keepable_interfaces.hpp"
 
 namespace diskhb::situations {
 
@@ -67,29 +65,6 @@ std::vector<ringd::daemon_config> set_up(const line& the, const address_plan& pl
                                         1, [](const std::string&) { return false; }}));
     }
     return all;
-}
-
-unsigned networks_to_keep(const line& the, const address_plan& plan, const kernel& first) {
-    const auto host = first.tables();
-    const auto networks = net::networks_of(host, {}, {});
-    std::vector<net::ip_address> of_corosync;
-    for (const unsigned link : the.links) {
-        of_corosync.push_back(plan.of(0, link));
-    }
-    const bool is_guarded =
-        net::stops_cut_node({the.stonith != stonith_kind::off, true}, the.nodes);
-    unsigned kept = 0;
-    for (unsigned network = 0; network < the.networks.size(); ++network) {
-        const auto holders = host.with_address(plan.of(0, network));
-        for (const net::attached_network& each : networks) {
-            if (holders.contains(each.link.index) && !net::has_stand_in(each, networks) &&
-                (!the.removes_virtual_ip ||
-                 (is_guarded && net::fails_with_corosync(host, each.link.index, of_corosync)))) {
-                kept |= 1U << network;
-            }
-        }
-    }
-    return kept;
 }
 
 }  // namespace diskhb::situations

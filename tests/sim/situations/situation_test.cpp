@@ -20,7 +20,8 @@ constexpr const char* pulled_cable = R"({
     "server": "host", "serves_on": "clients", "places": ["near", "far"], "rule": "none",
     "services": [{"name": "web", "start_s": 0, "stop_s": 0, "needs_network": false,
                   "is_database": false}],
-    "relay": "no", "sensor": "sound", "before": "nothing",
+    "addresses": "fixed", "change": "none", "ago": 5, "agent": "plain",
+    "spare": "sound", "monitor": 2, "relay": "no", "sensor": "sound", "before": "nothing",
     "faults": [{"kind": "cable", "on": "clients", "node": 1, "at_s": 0, "seconds": 25}],
     "drops": "all", "way": "both", "late": 5, "down": 1.7, "up": 0.7})";
 
@@ -116,6 +117,34 @@ TEST(situation_model, has_a_service_twice_without_fencing) {
     EXPECT_EQ(run["left_twice"], json::array());
 }
 
+TEST(situation_model, bans_a_node_whose_agent_misses_the_carrier_at_a_monitor) {
+    json line = line_with(R"("agent": "watching", "seconds": 2.5)");
+    const json run = reply(line)["control"]["fault"];
+    EXPECT_EQ(run["stuck"], json{"web on n1"});
+    EXPECT_EQ(run["places"]["web"], (json{"n1", "n2"}));
+    line["monitor"] = 3;
+    EXPECT_EQ(reply(line)["control"]["fault"]["stuck"], json::array());
+}
+
+TEST(situation_model, passes_over_a_spare_that_cannot_start_the_service) {
+    const json run = reply(line_with(R"("spare": "broken", "nodes": 3)"))["control"]["fault"];
+    EXPECT_EQ(run["stuck"], json{"web on n2"});
+    EXPECT_EQ(run["places"]["web"], (json{"n1", "n2", "n3"}));
+}
+
+TEST(situation_model, serves_only_the_subnet_after_the_end_of_a_lease) {
+    const json run = reply(line_with(R"("kind": "lease", "seconds": 2)"))["control"]["fault"];
+    EXPECT_EQ(run["outages"]["web@near"], json::array());
+    EXPECT_EQ(run["outages"]["web@far"], json::parse("[[0, 2]]"));
+    EXPECT_EQ(run["between"]["clients"], json::parse("[[0, 2, 1]]"));
+}
+
+TEST(situation_model, has_no_connection_to_a_node_that_is_off) {
+    const json run = reply(line_with(R"("kind": "death")"))["control"]["fault"];
+    EXPECT_EQ(run["between"]["clients"], json::array());
+    EXPECT_EQ(run["absences"], json::parse("[[0, 25]]"));
+}
+
 TEST(situation_model, has_the_same_runs_however_long_diskhbd_has_run) {
     for (const char* const changes :
          {"", R"("kind": "switch")", R"("relay": "yes")", R"("kind": "silent", "gateway": "mute")",
@@ -139,6 +168,7 @@ TEST(situation_protocol, refuses_what_it_cannot_play) {
              {R"("nodes": 3, "cluster": "qnetd")", "even number"},
              {R"("on": "storage")", "on is \"storage\""},
              {R"("links": [])", "links is []"},
+             {R"("change": "link")", "a further link needs two"},
              {R"("faults": [])", "faults is []"},
              {R"("seconds": -1)", "seconds is -1"},
              {R"("favourite": "n3")", "favourite is \"n3\""},

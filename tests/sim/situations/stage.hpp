@@ -63,6 +63,16 @@ struct stage {
         }
         return false;
     }
+    bool is_before(change_kind kind) const noexcept {
+        return the.change == kind && now < the.changed_at;
+    }
+    // The owner adds the first link, so that the numbers of the others stay.
+    bool has_link(unsigned link) const noexcept {
+        return link != 0 || !is_before(change_kind::link);
+    }
+    bool has_fencing() const noexcept {
+        return (the.stonith != stonith_kind::off) != is_before(change_kind::stonith);
+    }
     bool has_volume(unsigned node) const noexcept { return !has(without_volume, node); }
 
     // Depends only on the line and the arguments, so that a run and its control have the same luck.

@@ -15,6 +15,8 @@ constexpr unsigned set_of(packet kind) { return 1U << static_cast<unsigned>(kind
 constexpr unsigned all_packets = set_of(packet::count) - 1;
 constexpr unsigned ip_packets = all_packets & ~set_of(packet::frame) & ~set_of(packet::arp);
 constexpr unsigned host_packets = ip_packets & ~set_of(packet::guest);
+// The others are bound to the node's own address.
+constexpr unsigned virtual_ip_packets = set_of(packet::ping) | set_of(packet::client);
 
 unsigned packets_in(drops_kind drops) {
     switch (drops) {
@@ -167,42 +169,58 @@ void wiring::apply_to_switch(const fault& one, switch_ports& ports) const {
     }
 }
 
-bool wiring::loses_addresses(unsigned network) const {
-    return at_.the.addresses_last && !has(with_drop_in_, network);
+// By a fault inside the node, which a boot ends.
+bool wiring::is_struck(fault_kind kind, unsigned node, unsigned network) const {
+    return std::ranges::any_of(faults_, [&](const fault& each) {
+        return each.kind == kind && each.node == node && has(each.networks, network) &&
+               each.lasts(at_.now) && at_.booted_at[node] < each.begin;
+    });
+}
+
+// Returns whether the addresses are gone. A manager decides once for each loss of the carrier. A
+// drop-in keeps addresses, but adds none without a carrier.
+bool wiring::follow_manager(unsigned node, unsigned network) {
+    const std::optional<time>& last = at_.the.addresses_last;
+    time& lit_at = lit_at_[node][network];
+    if (!last || has_carrier(node, network)) {
+        lit_at = at_.now;
+        withdrawn_[node] &= ~(1U << network);
+    } else if ((at_.now - lit_at == *last + tick && !has(drop_ins_[node], network)) ||
+               lit_at < at_.booted_at[node]) {
+        withdrawn_[node] |= 1U << network;
+    }
+    return has(withdrawn_[node], network);
 }
 
 void wiring::follow_addresses() {
     const line& the = at_.the;
     for (unsigned node = 0; node < the.nodes; ++node) {
-        const bool had_address = has_address(node, the.serves_on);
+        const unsigned was_withdrawn = withdrawn_[node];
         addressed_[node] = 0;
         for (unsigned network = 0; network < the.networks.size(); ++network) {
             port& own = ports_[network][node];
-            time& lit_at = lit_at_[node][network];
-            lit_at = own.is_lit ? at_.now : lit_at;
-            // A drop-in keeps addresses, but adds none without a carrier.
-            const bool is_withdrawn =
-                the.addresses_last && !own.is_lit &&
-                ((loses_addresses(network) && at_.now - lit_at > *the.addresses_last) ||
-                 lit_at < at_.booted_at[node]);
-            const bool is_taken = std::ranges::any_of(faults_, [&](const fault& each) {
-                return each.kind == fault_kind::address && each.node == node &&
-                       has(each.networks, network) && each.lasts(at_.now) &&
-                       at_.booted_at[node] < each.begin;
-            });
-            if (network == the.serves_on && had_address &&
-                (is_taken || (is_withdrawn && the.removes_virtual_ip))) {
+            const bool is_withdrawn = follow_manager(node, network);
+            const bool is_taken = is_struck(fault_kind::address, node, network);
+            if (network == the.serves_on &&
+                (is_taken ||
+                 (is_withdrawn && !has(was_withdrawn, network) && the.has_network_manager))) {
                 ++address_losses_[node];
             }
             if (!at_.runs(node)) {
                 own.drop(all_packets, way_kind::both);
             }
+            packet_set lost = 0;
             if (is_withdrawn || is_taken || is_for_guests(network)) {
-                own.filtered |= host_packets;
-                own.drop(host_packets, way_kind::both);
+                lost = host_packets;
+            } else if (has_lost_lease(node, network)) {
+                const bool has_subnet =
+                    network == the.serves_on && has(with_virtual_ip_, node) && !is_routed(network);
+                lost = host_packets & ~(has_subnet ? virtual_ip_packets : 0);
             } else {
                 addressed_[node] |= 1U << network;
             }
+            own.filtered |= lost;
+            own.drop(lost, way_kind::both);
         }
     }
 }

@@ -37,17 +37,22 @@ class wiring {
     static time repair_of(const fault& one, const line& the);
     // Call at each tick.
     void step();
-    // `networks`: a bit for each on which the manager is to keep the addresses.
-    void add_drop_ins(unsigned networks) { with_drop_in_ = networks; }
+    // `networks`: a bit for each on which the node's manager keeps the addresses from now on.
+    void set_drop_ins(unsigned node, unsigned networks) { drop_ins_[node] = networks; }
+    void delete_virtual_ips(unsigned node) { ++address_losses_[node]; }
+    // The nodes that have one.
+    void set_virtual_ips(node_set nodes) { with_virtual_ip_ = nodes; }
 
     bool has_carrier(unsigned who, unsigned network) const { return ports_[network][who].is_lit; }
-    // With the carrier: the set-up has left the network manager as it was.
-    bool loses_addresses(unsigned network) const;
+    // With its own address and its default route; a virtual IP stays.
+    bool has_lost_lease(unsigned node, unsigned network) const {
+        return is_struck(fault_kind::lease, node, network);
+    }
     // A network manager or a fault may have taken it.
     bool has_address(unsigned node, unsigned network) const {
         return has(addressed_[node], network);
     }
-    // How often the node has lost its addresses on the network of the services.
+    // It grows whenever the node loses its virtual IPs.
     unsigned address_losses(unsigned node) const { return address_losses_[node]; }
     bool is_in_room(unsigned who) const;
     bool is_mesh(unsigned network) const { return mesh_ == network; }
@@ -86,14 +91,19 @@ class wiring {
 
     void apply(const fault& one, unsigned network);
     void apply_to_switch(const fault& one, switch_ports& ports) const;
+    bool is_struck(fault_kind kind, unsigned node, unsigned network) const;
+    bool follow_manager(unsigned node, unsigned network);
     void follow_addresses();
 
     const stage& at_;
     std::vector<fault> faults_;
     std::optional<unsigned> mesh_, routed_, guests_;
     std::array<switch_ports, networks_most> ports_{};
-    unsigned with_drop_in_ = 0;
-    by_node<unsigned> addressed_{};  // a bit for each network
+    node_set with_virtual_ip_ = 0;
+    // A bit for each network.
+    by_node<unsigned> drop_ins_{};
+    by_node<unsigned> withdrawn_{};
+    by_node<unsigned> addressed_{};
     by_node<unsigned> address_losses_{};
     by_node<std::array<time, networks_most>> lit_at_{};
 };

@@ -3,8 +3,9 @@
 
 #include <boost/describe/enum_to_string.hpp>
 
+#include "attributes_unit.hpp"
 #include "clients.hpp"
-#include "daemon.hpp"
+#include "connections.hpp"
 #include "set_up.hpp"
 
 namespace diskhb::situations {
@@ -32,6 +33,7 @@ class world {
         bool awaits_corosync = false;
         bool shuts_down = false;
         daemon_files files{};
+        std::unique_ptr<attributes_unit> unit{};
     };
 
     void step();
@@ -41,7 +43,12 @@ class world {
     void switch_off(unsigned node, bool says_so);
     void fence(unsigned node);
     void start_daemon(unsigned node, time joins_at);
+    bool awaits_set_up(unsigned node) const {
+        return at_.is_before(change_kind::node) && node == at_.the.nodes - 1;
+    }
     void step_daemons();
+    void step_unit(unsigned node);
+    node_set with_virtual_ip() const;
     quorum::moment arbiter_moment() const;
     bool carry(unsigned from, unsigned to, unsigned link, knet::content what);
     bool pings(unsigned node, unsigned whom, unsigned network);
@@ -65,6 +72,7 @@ class world {
     std::vector<ringd::daemon_config> configs_;
     daemon_surroundings around_{at_, wires_, links_, rings_, votes_, services_, others_, daemons_};
     by_node<std::unique_ptr<simulated_daemon>> daemons_{};
+    connections connections_{around_};
     unsigned serial_ = 0;  // of Corosync's data in this tick
 };
 
@@ -86,7 +94,6 @@ world::world(const line& the, bool has_diskhb, time begin)
     wires_.step();
     if (has_diskhb) {
         configs_ = set_up(the, plan_);
-        wires_.add_drop_ins(networks_to_keep(the, plan_, {at_, wires_, services_, 0}));
     }
     for (unsigned node = 0; node < the.nodes; ++node) {
         start_daemon(node, begin);
@@ -129,6 +136,10 @@ void world::step() {
                                                                            : 0;
         }
     }
+    if (the.change == change_kind::node && at_.now == the.changed_at) {
+        start_daemon(the.nodes - 1, at_.now);
+    }
+    wires_.set_virtual_ips(with_virtual_ip());
     wires_.step();
     for (unsigned node = 0; node < the.nodes; ++node) {
         follow_machine(node);
@@ -142,6 +153,17 @@ void world::step() {
     }
     others_.step();
     clients_.step();
+    connections_.step();
+}
+
+node_set world::with_virtual_ip() const {
+    node_set found = 0;
+    for (unsigned node = 0; at_.the.has_virtual_ip() && node < at_.the.nodes; ++node) {
+        for (std::size_t index = 0; index < at_.the.services.size(); ++index) {
+            found |= services_.has_address(node, index) ? only(node) : 0;
+        }
+    }
+    return found;
 }
 
 void world::begin(const fault& one) {
@@ -182,6 +204,7 @@ void world::follow_machine(unsigned node) {
         at_.powers[node] = power::on;
         at_.booted_at[node] = at_.now;
         own = {.awaits_corosync = true};
+        wires_.set_drop_ins(node, 0);
         wires_.step();
         start_daemon(node, at_.now + slot_watch);
     }
@@ -225,7 +248,7 @@ void world::fence(unsigned node) {
 }
 
 void world::start_daemon(unsigned node, time joins_at) {
-    if (at_.has_diskhb) {
+    if (at_.has_diskhb && !awaits_set_up(node)) {
         daemons_[node] = std::make_unique<simulated_daemon>(around_, configs_[node],
                                                             machines_[node].files, joins_at);
     }
@@ -241,10 +264,21 @@ void world::step_daemons() {
         }
     }
     for (unsigned node = 0; node < at_.the.nodes; ++node) {
-        if (const simulated_daemon* const each = running(node)) {
-            services_.take_nodes_on_ring(
-                node, each->outcome().outlook.phase == paths::outage_phase::carried ? 1 : 0);
+        if (at_.has_diskhb && at_.runs(node) && services_.is_online(node) && !awaits_set_up(node)) {
+            step_unit(node);
         }
+    }
+}
+
+void world::step_unit(unsigned node) {
+    auto& unit = machines_[node].unit;
+    if (!unit) {
+        unit = std::make_unique<attributes_unit>(at_, wires_, services_, node);
+    }
+    simulated_daemon* const daemon = running(node);
+    unit->step(daemon != nullptr ? &daemon->outcome().outlook : nullptr);
+    if (daemon != nullptr) {
+        daemon->take_marks(unit->marks());
     }
 }
 
@@ -309,7 +343,9 @@ bool world::is_calm() const {
         if (!at_.runs(node)) {
             continue;
         }
-        if (!services_.is_online(node) || !rings_.delivers(node) || votes_.is_syncing(node)) {
+        const auto& unit = machines_[node].unit;
+        if (!services_.is_online(node) || !rings_.delivers(node) || votes_.is_syncing(node) ||
+            (unit && unit->may_clean_up())) {
             return false;
         }
         for (unsigned other = 0; other < at_.the.nodes; ++other) {
@@ -319,14 +355,15 @@ bool world::is_calm() const {
             }
         }
     }
-    return services_.is_idle() && clients_.are_served();
+    return services_.is_idle() && clients_.are_served() && connections_.are_served();
 }
 
 }  // namespace
 
 run_record play(const line& the, bool has_diskhb, const run_lengths& lengths,
                 const onlooker& look) {
-    const time begin = -lengths.warm_up - (the.has_blip ? before_blip : 0s);
+    const time begin =
+        -lengths.warm_up - std::max<time>(the.has_blip ? before_blip : 0s, -the.changed_at);
     return std::make_unique<world>(the, has_diskhb, begin)->play(lengths.calm, look);
 }
 
