@@ -128,28 +128,24 @@ bool ignores_carrier_loss(const std::filesystem::path& file, const std::string& 
                                  : is_yes(given->second) || given->second.starts_with("infinit");
 }
 
-key_values state_of(const link_info& link, const std::string& folder, const char* section) {
-    return sections_in(content_of(folder + std::to_string(link.index)))[section];
-}
-
 }  // namespace
 
-std::string network_file_of(const link_info& link, const std::string& root) {
-    return state_of(link, root + "/run/systemd/netif/links/", "")["NETWORK_FILE"];
-}
-
 std::optional<address_remover> address_remover_of(const link_info& link, const std::string& root) {
-    if (const auto file = network_file_of(link, root);
-        !file.empty() && !ignores_carrier_loss(file, root)) {
-        return address_remover{manager_kind::networkd};
-    }
+    const auto state_in = [&](const char* folder, const char* section) {
+        return sections_in(content_of(root + folder + std::to_string(link.index)))[section];
+    };
     // It ignores the carrier of these by default.
     const bool has_ports = link.kind == "bridge" || link.kind == "bond" || link.kind == "team";
-    if (has_ports ||
-        !is_yes(state_of(link, root + "/run/NetworkManager/devices/", "[device]")["managed"])) {
-        return std::nullopt;
+    if (!has_ports && is_yes(state_in("/run/NetworkManager/devices/", "[device]")["managed"])) {
+        if (const auto remover = remover_by_network_manager(link.name, root)) {
+            return remover;
+        }
     }
-    return remover_by_network_manager(link.name, root);
+    const std::filesystem::path file = state_in("/run/systemd/netif/links/", "")["NETWORK_FILE"];
+    if (!file.empty() && !ignores_carrier_loss(file, root)) {
+        return address_remover{manager_kind::networkd};
+    }
+    return std::nullopt;
 }
 
 }  // namespace diskhb::net

@@ -14,6 +14,7 @@ namespace diskhb::net {
 // force.
 inline constexpr const char* network_manager_drop_in = "/run/NetworkManager/conf.d/99-diskhb.conf";
 
+// NetworkManager removes all addresses, and systemd-networkd only those of its own files.
 enum class manager_kind { network_manager, networkd };
 
 struct address_remover {
@@ -24,8 +25,5 @@ struct address_remover {
 // Unset if the addresses stay. Only tests give a `root`.
 std::optional<address_remover> address_remover_of(const link_info& link,
                                                   const std::string& root = "");
-
-// The .network file that systemd-networkd applies to the link, with its folder; or empty.
-std::string network_file_of(const link_info& link, const std::string& root = "");
 
 }  // namespace diskhb::net

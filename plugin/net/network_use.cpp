@@ -97,7 +97,15 @@ class network_finder {
         add_gateways(network);
         add_hosts(network);
         network.has_storage = host_.to_storage.contains(link.index);
-        network.loses_addresses = host_.losing_addresses.contains(link.index);
+        network.loses_own_addresses = host_.losing_own_addresses.contains(link.index);
+        // IPaddr2 needs a route to the subnet, which only an address with a shorter prefix keeps.
+        const auto is_single = [&](const interface_address& each) {
+            return each.interface_index == link.index &&
+                   each.prefix_bits == each.address.host_prefix_bits();
+        };
+        network.loses_addresses =
+            host_.losing_addresses.contains(link.index) ||
+            (network.loses_own_addresses && std::ranges::any_of(host_.addresses, is_single));
         network.can_keep_addresses = host_.keepable.contains(link.index);
         network.has_guests = has_guest(link);
         // The guests of a bridge within the host get their clients by another network.

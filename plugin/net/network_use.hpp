@@ -19,6 +19,7 @@ struct host_network : host_ports {
     std::set<int> with_virtual_functions{};
     std::set<int> losing_addresses{};  // their manager or their lease can end them with the carrier
     std::set<int> keepable{};          // among those: a drop-in for NetworkManager would help
+    std::set<int> losing_own_addresses{};  // their manager leaves the virtual IPs
 
     bool has_lease(int index) const;
     // Whether it belongs to this host or to one of its guests, as seen from the interface.
@@ -51,8 +52,9 @@ struct attached_network {
     bool has_guests = false;
     std::set<ip_address> tentative{};  // among `addresses`
     bool has_storage = false;          // the host uses storage by it, such as NFS or Ceph
-    bool loses_addresses = false;      // with its carrier
+    bool loses_addresses = false;      // with its carrier, so that services fail
     bool can_keep_addresses = false;   // by a drop-in for NetworkManager
+    bool loses_own_addresses = false;  // and its routes, but no virtual IP
 };
 
 // This node's address on each link of Corosync that is no ring.

@@ -114,7 +114,7 @@ std::vector<control::forecast_row> forecast_of(const config::path_rules& setting
                 what.lost.pop_back();
             }
             has_any_clients |= sensor::has_clients(*each, own.use);
-            what.has_relay &= !each->has_guests && !each->has_storage;
+            what.has_relay &= !each->has_guests && !each->has_storage && !each->loses_own_addresses;
         }
         what.has_relay &= has_any_clients;
         add(fmt::format("this node loses {}", name), what);

@@ -1,38 +1,23 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The interfaces that lose their addresses with the carrier, and the set-up's drop-ins against
-// that. Plain values.
+// The interfaces on which a lost carrier ends services. Plain values.
 #pragma once
 
-#include <set>
 #include <string>
 #include <vector>
 
 namespace diskhb::plan {
 
-// A reload of systemd-networkd deletes the virtual IPs of each interface whose files have changed.
-// So the drop-ins wait in this folder, and the hook copies them to /run when networkd starts.
-inline constexpr const char* networkd_folder = "/etc/diskhb/networkd";
-inline constexpr const char* networkd_hook =
-    "/etc/systemd/system/systemd-networkd.service.d/diskhb.conf";
-
-inline std::string networkd_drop_in(const std::string& network_file) {
-    return std::string(networkd_folder) + "/" + network_file + ".d/99-diskhb.conf";
-}
-
-// Why an interface loses its addresses, or will do so no longer.
+// Why an interface loses an address or a route that a service needs.
 enum class address_loss {
     lease,
-    // By systemd-networkd.
-    until_setup,
-    until_boot,
+    host_prefix,  // systemd-networkd leaves such a virtual IP without a route
     // By NetworkManager.
     until_unit,  // diskhb-attributes will keep them
     told_so,
     without_pacemaker,
+    frees_routes,
     moves_address,
     ends_service,
-    // By either.
-    frees_routes,
 };
 
 struct fleeting_interface {
@@ -42,11 +27,6 @@ struct fleeting_interface {
 
 struct manager_facts {
     std::vector<fleeting_interface> fleeting{};
-    // Names of .network files.
-    std::set<std::string> stored{};   // they have a drop-in in networkd_folder
-    std::set<std::string> missing{};  // they should get one
-    std::set<std::string> harmful{};  // among the stored: another interface could take the routes
-    bool has_hook = false;
     std::string watchers{};  // a sentence, if resources fail without a carrier
 };
 

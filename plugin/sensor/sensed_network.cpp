@@ -56,6 +56,7 @@ void sensed_network::take(net::attached_network fresh, bool is_calm, bool keeps_
                  is_lost(facts_.view.state) || !has_address(fresh);
     fresh.has_storage |= is_faulty_ && facts_.has_storage;  // its connections may have ended
     fresh.loses_addresses |= !fresh.has_carrier && facts_.loses_addresses;  // they may be gone
+    fresh.loses_own_addresses |= !fresh.has_carrier && facts_.loses_own_addresses;
     if (fresh.has_storage && fresh.cluster_link && fresh.clients == net::client_sign::none) {
         fresh.clients = net::client_sign::possible;
         fresh.reason = fresh.link.name + " leads to storage";

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Makes systemd-networkd keep addresses without a carrier from the next boot on, and undoes that.
-// No action touches what it has in force. Pure functions.
+// What the plan says about a lost carrier. A pure function.
 #pragma once
 
 #include "plugin/setup/setup_plan.hpp"
@@ -8,7 +7,5 @@
 namespace diskhb::setup {
 
 void describe_managers(const plan::manager_facts& facts, plan::setup_plan& plan);
-std::vector<plan::setup_action> keep_addresses(const plan::manager_facts& facts);
-std::vector<plan::setup_action> remove_drop_ins(const plan::manager_facts& facts);
 
 }  // namespace diskhb::setup

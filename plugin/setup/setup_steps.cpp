@@ -18,7 +18,6 @@
 #include "plugin/pacemaker/setup/service_plan.hpp"
 #include "plugin/quorum/setup/setup_quorum.hpp"
 #include "plugin/setup/conf_steps.hpp"
-#include "plugin/setup/manager_plan.hpp"
 #include "plugin/setup/wanted_layout.hpp"
 #include "plugin/traffic/relay/setup/relay_plan.hpp"
 
@@ -54,7 +53,6 @@ std::vector<plan::setup_action> clean_node(const plan::plan_facts& input) {
         actions.insert(actions.begin(), plan::setup_action{{hook, "end-attributes"}});
     }
     std::ranges::move(traffic::relay_drop_in_actions(input, false), std::back_inserter(actions));
-    actions.append_range(remove_drop_ins(input.host.managers));
     std::ranges::move(network_cleanup(input, input.host.interfaces), std::back_inserter(actions));
     actions.push_back({{"rm", "-f", daemon::maintenance_path, input.conf.path + plan::with_suffix,
                         input.conf.path + plan::before_suffix}});
@@ -265,12 +263,7 @@ class step_maker {
             step.actions.push_back(write_file(key_file, input_.seal.found_keys));
             step.actions.back().is_key = true;
         }
-        const auto keeping =
-            round_.target.rings.empty() ? action_list() : keep_addresses(input_.host.managers);
-        step.what = !step.actions.empty() ? step.what
-                    : keeping.empty()     ? "let the daemons read their files"
-                                          : "set where systemd-networkd keeps addresses";
-        step.actions.append_range(keeping);
+        step.what = !step.actions.empty() ? step.what : "let the daemons read their files";
         for (const plan::word_list& command : input_.host.repairs) {
             step.actions.push_back({command});
         }

@@ -3,13 +3,9 @@
 
 #include <fmt/format.h>
 
-#include <filesystem>
-
-#include "base/content_of.hpp"
 #include "plugin/config/route_config.hpp"
 #include "plugin/host/name_mark.hpp"
 #include "plugin/net/address_keeping.hpp"
-#include "plugin/net/address_manager.hpp"
 #include "plugin/pacemaker/cib/pacemaker_guards.hpp"
 #include "plugin/paths/outlook.hpp"
 
@@ -20,10 +16,8 @@ using plan::address_loss;
 
 const char* remedy_of(address_loss loss) {
     switch (loss) {
-        case address_loss::until_setup:
-            return "run diskhb setup --apply, which changes that from the next boot on";
-        case address_loss::until_boot:
-            return "systemd-networkd will keep them from the next boot on";
+        case address_loss::host_prefix:
+            return "a virtual IP outlasts that if its cidr_netmask is that of the subnet";
         case address_loss::until_unit:
             return "NetworkManager keeps them while diskhb-attributes runs, the cluster has the "
                    "resource diskhb-ring, and no agent watches the carrier";
@@ -44,16 +38,6 @@ const char* remedy_of(address_loss loss) {
     return "it has a lease by DHCP; a static address can stay";
 }
 
-void survey_drop_ins(plan::manager_facts& facts) {
-    std::error_code error;
-    for (const auto& each : entries_of(plan::networkd_folder)) {
-        if (std::filesystem::exists(plan::networkd_drop_in(each.stem()), error)) {
-            facts.stored.insert(each.stem());
-        }
-    }
-    facts.has_hook = std::filesystem::exists(plan::networkd_hook, error);
-}
-
 }  // namespace
 
 plan::manager_facts survey_managers(const cli::host_config& config,
@@ -72,27 +56,15 @@ plan::manager_facts survey_managers(const cli::host_config& config,
     const paths::carrier_facts carrier{names_in(paths::kept_addresses_mark),
                                        names_in(paths::carrier_watchers_mark)};
     plan::manager_facts facts{.watchers = carrier.may_be_watched() ? watcher_text(carrier) : ""};
-    survey_drop_ins(facts);
-
-    // One file can serve several interfaces.
-    std::set<std::string> needs_loss;
-    for (const net::attached_network& each : networks) {
-        if (net::has_stand_in(each, networks)) {
-            needs_loss.insert(std::filesystem::path(net::network_file_of(each.link)).filename());
-        }
-    }
-    std::ranges::set_intersection(facts.stored, needs_loss,
-                                  std::inserter(facts.harmful, facts.harmful.end()));
-    const auto loss_of = [&](const net::attached_network& each, const std::string& file) {
+    const auto loss_of = [&](const net::attached_network& each) {
         if (host.has_lease(each.link.index)) {
             return address_loss::lease;
         }
-        if (file.empty() ? net::has_stand_in(each, networks) : needs_loss.contains(file)) {
-            return address_loss::frees_routes;
+        if (each.loses_own_addresses) {
+            return address_loss::host_prefix;
         }
-        if (!file.empty()) {
-            return facts.has_hook && facts.stored.contains(file) ? address_loss::until_boot
-                                                                 : address_loss::until_setup;
+        if (net::has_stand_in(each, networks)) {
+            return address_loss::frees_routes;
         }
         if (!each.can_keep_addresses || cib.empty()) {
             return each.can_keep_addresses ? address_loss::without_pacemaker
@@ -108,21 +80,15 @@ plan::manager_facts survey_managers(const cli::host_config& config,
                    : address_loss::ends_service;
     };
     for (const net::attached_network& each : networks) {
-        if (each.link.name == "lo" || !paths::fails_without_carrier(each, {carrier.kept})) {
-            continue;
-        }
-        const std::string file = std::filesystem::path(net::network_file_of(each.link)).filename();
-        facts.fleeting.push_back({each.link.name, loss_of(each, file)});
-        if (facts.fleeting.back().loss == address_loss::until_setup) {
-            facts.missing.insert(file);
+        if (each.link.name != "lo" && paths::fails_without_carrier(each, {carrier.kept})) {
+            facts.fleeting.push_back({each.link.name, loss_of(each)});
         }
     }
     return facts;
 }
 
 finding finding_of(const plan::fleeting_interface& interface) {
-    return {interface.loss == address_loss::until_setup ? finding::severity::advice
-                                                        : finding::severity::note,
+    return {finding::severity::note,
             fmt::format("{} loses its addresses with its carrier, so the cluster then acts as "
                         "without diskhb",
                         interface.name),
@@ -134,13 +100,6 @@ std::vector<finding> manager_findings(const plan::manager_facts& facts) {
     std::ranges::transform(facts.fleeting, std::back_inserter(found), finding_of);
     if (!facts.watchers.empty()) {
         found.push_back({finding::severity::note, facts.watchers, "", "network"});
-    }
-    for (const std::string& file : facts.harmful) {
-        found.push_back({finding::severity::error,
-                         fmt::format("systemd-networkd keeps the routes of {} without a carrier, "
-                                     "although another interface could take them over",
-                                     file),
-                         "run diskhb setup --apply, and reboot this node", "network"});
     }
     return found;
 }

@@ -39,6 +39,10 @@ inline std::string why_not_covered(const net::attached_network& network,
     if (!network.link.mac) {
         return "it is no Ethernet with ARP";
     }
+    if (network.loses_own_addresses) {
+        return "systemd-networkd removes its routes with the carrier; it needs "
+               "IgnoreCarrierLoss=yes";
+    }
     if (is_inner_bridge(network, host)) {
         return "it is a bridge without a NIC";
     }

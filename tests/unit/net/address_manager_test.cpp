@@ -2,14 +2,10 @@
 // Which settings of the network managers keep addresses, in a folder that stands for the host.
 #include "plugin/net/address_manager.hpp"
 
-#include <fmt/ranges.h>
 #include <gmock/gmock.h>
 
 #include <filesystem>
 #include <fstream>
-
-#include "plugin/setup/manager_plan.hpp"
-#include "plugin/status/facts/manager_survey.hpp"
 
 namespace diskhb::net::address_manager_tests {
 namespace {
@@ -65,35 +61,7 @@ TEST_F(address_manager, follows_the_files_of_networkd) {
     EXPECT_TRUE(keeps_with(file, "[Network]\nConfigureWithoutCarrier = true\n"));
     fs::permissions(root + file, fs::perms::others_read, fs::perm_options::remove);
     EXPECT_TRUE(address_remover_of(link, root));
-    const auto drop_in = setup::keep_addresses({.missing = {"10.network"}}).at(0);
-    EXPECT_FALSE(keeps_with(drop_in.file, drop_in.content)) << "before the boot";
-    EXPECT_TRUE(keeps_with(file + ".d/99-diskhb.conf", drop_in.content));
-}
-
-TEST(manager_plan, changes_nothing_that_a_running_networkd_reads) {
-    const plan::manager_facts stored{.stored = {"10.network"}, .has_hook = true};
-    auto actions = setup::keep_addresses({.missing = {"10.network"}});
-    ASSERT_EQ(actions.size(), 3U);
-    EXPECT_THAT(actions[0].content, testing::EndsWith(".\n[Network]\nIgnoreCarrierLoss=yes\n"));
-    EXPECT_THAT(actions[1].content, testing::HasSubstr(plan::networkd_folder));
-    actions.append_range(setup::remove_drop_ins(stored));
-    for (const plan::setup_action& each : actions) {
-        EXPECT_THAT(fmt::format("{} {}", each.file, fmt::join(each.command, " ")),
-                    testing::Not(testing::ContainsRegex("networkctl|systemd/network")));
-    }
-    EXPECT_THAT(setup::keep_addresses(stored), testing::IsEmpty());
-}
-
-TEST(manager_plan, deletes_a_drop_in_that_keeps_routes_from_another_interface) {
-    const plan::manager_facts facts{
-        .stored = {"a.network", "b.network"}, .harmful = {"a.network"}, .has_hook = true};
-    const auto actions = setup::keep_addresses(facts);
-    ASSERT_EQ(actions.size(), 1U);
-    EXPECT_THAT(actions[0].command,
-                testing::ElementsAre("rm", "-rf", "/etc/diskhb/networkd/a.network.d"));
-    const auto found = status::manager_findings(facts);
-    ASSERT_EQ(found.size(), 1U);
-    EXPECT_EQ(found[0].level(), protection::degraded);
+    EXPECT_TRUE(keeps_with(file + ".d/50.conf", "[Network]\nIgnoreCarrierLoss=yes\n"));
 }
 
 }  // namespace

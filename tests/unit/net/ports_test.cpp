@@ -70,6 +70,17 @@ TEST(network_use, is_for_the_nodes_alone_only_without_any_other_sign) {
     }
 }
 
+TEST(network_use, loses_only_a_virtual_ip_without_a_subnet_under_networkd) {
+    two_networks host;
+    host.addresses.push_back({1, "", ip("10.1.0.100"), 24});
+    host.addresses.push_back({2, "", ip("10.2.0.100"), 32});
+    EXPECT_FALSE(host.networks().at(1).loses_addresses);
+    host.losing_own_addresses = {1, 2};
+    EXPECT_TRUE(host.networks().at(0).loses_own_addresses);
+    EXPECT_FALSE(host.networks().at(0).loses_addresses);
+    EXPECT_TRUE(host.networks().at(1).loses_addresses);
+}
+
 TEST(network_use, keeps_the_clients_of_a_vlan_apart_from_those_of_its_nic) {
     two_networks host;
     host.links[0].kind = "macvlan";  // hides no more than a VLAN does

@@ -9,7 +9,7 @@ import time
 import config
 from campus import FAR, FLOATING, ROUTER, addresses, default_routes
 from fault_lab import ECHO_STREAM
-from hosts import HOSTS
+from hosts import HOSTS, write
 from outside import Host, network_address6
 from plain_lab import diskhb
 from relay_lab import OWN, RelayLab, answers, connect, mac_of, output
@@ -227,29 +227,36 @@ def left_out(lab, report):
 
 
 def manager(lab, report):
+    """No Pacemaker runs, so diskhb tells the manager nothing. The owner does what the plan says."""
     def is_advised():
-        return "removes the addresses of eth0" in " ".join(diskhb(first, "check").stdout.split())
+        return setting in " ".join(diskhb(first, "check", "-v").stdout.split())
 
-    first = lab.first
+    first, is_networkd = lab.first, sys.argv[2] == "networkd"
+    setting = "IgnoreCarrierLoss=yes" if is_networkd else "ignore-carrier=yes"
     host = HOSTS[sys.argv[2]](first, [Nic("eth0", "clients", "", (f"{OWN}/24", f"{FLOATING[0]}/24"), (("0.0.0.0/0", ROUTER[0]),))])
     first.run(["sh", "-ec", "ip address flush eth0 scope global; ip -6 route flush proto boot"])
     host.install()
     host.boot()
-    wait_until(is_advised, 60, "the advice of the check", 2)
+    wait_until(is_advised, 60, "the note of the check", 2)
     settle(lab)
-    said = " ".join(diskhb(first, "setup").stdout.replace("#", "").split())
-    report.check("will keep the addresses of eth0" in said, f"the plan: {said}")
+    said = " ".join(diskhb(first, "setup", "--relay").stdout.replace("#", "").split())
+    report.check(setting in said, f"the plan: {said}")
     first.run(["ip", "address", "add", f"{VIRTUAL}/24", "dev", "eth0"])
     lab.change()
     time.sleep(2)
     report.check_law(answers(lab.campus.far, VIRTUAL), "the set-up has cost the virtual IP")
-    if sys.argv[2] == "networkd":
+    report.check(is_advised(), "the set-up has changed the manager's files")
+    if is_networkd:
+        write(first, "/etc/systemd/network/10-eth0.network.d/50.conf", "[Network]", setting)
         host.give_addresses(())  # without D-Bus, it cannot be reloaded
+    else:
+        write(first, "/etc/NetworkManager/conf.d/50.conf", "[device]", setting)
+        first.run(["nmcli", "general", "reload", "conf"])
     report.check(not is_advised(), "the check still advises")
     settle(lab)
     lab.cut("n1")
     time.sleep(10)
-    report.check(answers(lab.campus.far, OWN) and ports_of(first)["eth0"]["proven"], "the drop-in does not keep the address")
+    report.check(answers(lab.campus.far, OWN) and ports_of(first)["eth0"]["proven"], "that setting does not keep the address")
 
 
 def body(lab, report):

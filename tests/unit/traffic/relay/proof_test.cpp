@@ -150,6 +150,14 @@ TEST(relay_scope, leaves_out_the_way_to_the_volume) {
     EXPECT_THAT(traffic::why_not_covered(network, {}, {"eth2"}), HasSubstr("volume"));
 }
 
+TEST(relay_scope, leaves_out_a_nic_that_loses_its_routes) {
+    net::attached_network network;
+    network.link.name = "eth2";
+    network.link.mac = net::mac_address{2};
+    network.loses_own_addresses = true;
+    EXPECT_THAT(traffic::why_not_covered(network, {}, {}), HasSubstr("IgnoreCarrierLoss=yes"));
+}
+
 TEST(forwarded_packets, are_summed_for_both_versions_of_ip) {
     EXPECT_EQ(forwarded_packets("Ip: Forwarding DefaultTTL ForwDatagrams InDiscards\nIp: 1 64 7 9\n"
                                 "Icmp: InMsgs\nIcmp: 3\n",
