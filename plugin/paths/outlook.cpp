@@ -56,10 +56,10 @@ outage_phase phase_of(const path_input& input, const path_decision& decision,
     return is_split ? outage_phase::elsewhere : outage_phase::none;
 }
 
-net::keepable_interfaces keepable_of(const sensor::own_states& own,
-                                     const sensor::network_findings& findings,
-                                     notes::link_set links, std::size_t nodes) {
-    net::keepable_interfaces found{.nodes = nodes};
+keepable_interfaces keepable_of(const sensor::own_states& own,
+                                const sensor::network_findings& findings, notes::link_set links,
+                                std::size_t nodes) {
+    keepable_interfaces found{.nodes = nodes};
     std::vector<net::ip_address> of_corosync;
     unsigned unknown = links;
     for (const auto& [address, each] : findings) {

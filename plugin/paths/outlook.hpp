@@ -15,9 +15,9 @@ outage_phase phase_of(const path_input& input, const path_decision& decision,
                       std::span<const std::uint32_t> members);
 
 // `links`: those that Corosync runs now, without the rings. `own` has its tables.
-net::keepable_interfaces keepable_of(const sensor::own_states& own,
-                                     const sensor::network_findings& findings,
-                                     notes::link_set links, std::size_t nodes);
+keepable_interfaces keepable_of(const sensor::own_states& own,
+                                const sensor::network_findings& findings, notes::link_set links,
+                                std::size_t nodes);
 
 // Whether the services on this network fail when it loses its carrier.
 bool fails_without_carrier(const net::attached_network& network, const carrier_facts& facts);

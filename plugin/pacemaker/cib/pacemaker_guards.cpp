@@ -70,7 +70,7 @@ bool may_start_without_quorum(const xml_node& cib) {
 }
 
 // Which of its two names counts depends on Pacemaker's version.
-net::cluster_guards guards_in(const xml_node& cib) {
+paths::cluster_guards guards_in(const xml_node& cib) {
     const auto values_of = [&](const char* condition) {
         return cib.values(
             fmt::format("/cib/configuration/crm_config//nvpair[{}]/@value", condition));

@@ -6,8 +6,8 @@
 #include <optional>
 #include <set>
 
-#include "plugin/net/keepable_interfaces.hpp"
 #include "plugin/pacemaker/cib/xml.hpp"
+#include "plugin/paths/policy/keepable_interfaces.hpp"
 
 namespace diskhb::pacemaker {
 
@@ -17,7 +17,7 @@ bool is_false(const std::string& value);
 // These two count a value in any set, whatever its rule, and neither our resources nor fence
 // devices.
 bool may_start_without_quorum(const xml_node& cib);
-net::cluster_guards guards_in(const xml_node& cib);
+paths::cluster_guards guards_in(const xml_node& cib);
 
 // An agent with this parameter can fail when its interface has no carrier.
 inline constexpr const char* carrier_parameter = "check_link_status";

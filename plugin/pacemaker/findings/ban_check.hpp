@@ -8,9 +8,7 @@
 
 namespace diskhb::pacemaker {
 
-// diskhb-attributes keeps this file, with a word RESOURCE@NODE for each of them.
-inline constexpr const char* left_bans_mark = "/run/diskhb-attributes/bans";
-
+// `marked`: the words of left_bans_mark.
 std::vector<finding> check_bans(const std::set<std::string>& marked);
 
 }  // namespace diskhb::pacemaker

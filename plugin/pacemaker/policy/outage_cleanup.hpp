@@ -19,6 +19,9 @@
 
 namespace diskhb::pacemaker {
 
+// diskhb-attributes keeps this file, with a word RESOURCE@NODE for each ban that it has to leave.
+inline constexpr const char* left_bans_mark = "/run/diskhb-attributes/bans";
+
 // The latest failure of one operation of a resource on this node.
 struct failure {
     std::string resource{};

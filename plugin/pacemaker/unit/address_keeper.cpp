@@ -38,13 +38,13 @@ address_keeper::address_keeper(boost::asio::io_context& loop, spdlog::logger& lo
     }
 }
 
-void address_keeper::step(const std::optional<net::keepable_interfaces>& keepable,
-                          const net::cluster_guards& guards) {
+void address_keeper::step(const std::optional<paths::keepable_interfaces>& keepable,
+                          const paths::cluster_guards& guards) {
     if (reload_ && reload_->is_over()) {
         end_reload();
     }
     const auto wanted =
-        keepable ? net::interfaces_to_keep(*keepable, guards, kept_) : std::set<std::string>();
+        keepable ? paths::interfaces_to_keep(*keepable, guards, kept_) : std::set<std::string>();
     auto still_kept = kept_;
     std::erase_if(still_kept, [&](const std::string& name) { return !wanted.contains(name); });
     publish(std::move(still_kept));

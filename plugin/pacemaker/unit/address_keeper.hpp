@@ -5,8 +5,8 @@
 
 #include <spdlog/fwd.h>
 
-#include "plugin/net/keepable_interfaces.hpp"
 #include "plugin/pacemaker/unit/tool_run.hpp"
+#include "plugin/paths/policy/keepable_interfaces.hpp"
 
 namespace diskhb::pacemaker {
 
@@ -14,8 +14,8 @@ class address_keeper {
   public:
     address_keeper(boost::asio::io_context& loop, spdlog::logger& log);
 
-    void step(const std::optional<net::keepable_interfaces>& keepable,
-              const net::cluster_guards& guards);
+    void step(const std::optional<paths::keepable_interfaces>& keepable,
+              const paths::cluster_guards& guards);
     const std::set<std::string>& kept() const noexcept { return kept_; }
 
   private:

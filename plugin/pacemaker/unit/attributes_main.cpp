@@ -167,7 +167,7 @@ class attributes_unit {
     std::optional<std::string> socket_;
     std::optional<diskhbd_link> diskhbd_;  // while the cluster has the resource
     paths::network_outlook outlook_;
-    net::cluster_guards guards_;
+    paths::cluster_guards guards_;
     unsigned long policy_of_query_ = 0;
 };
 

@@ -10,7 +10,6 @@
 #include "control/record.hpp"
 #include "plugin/host/name_mark.hpp"
 #include "plugin/pacemaker/cib/pacemaker_guards.hpp"
-#include "plugin/pacemaker/findings/ban_check.hpp"
 
 namespace diskhb::pacemaker {
 namespace {

@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "plugin/net/keepable_interfaces.hpp"
+#include "plugin/paths/policy/keepable_interfaces.hpp"
 
 namespace diskhb::paths {
 
@@ -23,7 +23,7 @@ BOOST_DESCRIBE_ENUM(outage_phase, none, elsewhere, carried, parted)
 struct network_outlook {
     bool is_cut_off = false;
     outage_phase phase = outage_phase::none;
-    std::optional<net::keepable_interfaces> keepable{};  // unset while the facts are unknown
+    std::optional<keepable_interfaces> keepable{};  // unset while the facts are unknown
 
     bool operator==(const network_outlook&) const = default;
 };

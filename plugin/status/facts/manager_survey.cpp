@@ -74,8 +74,8 @@ plan::manager_facts survey_managers(const cli::host_config& config,
                                       addresses_on_network(conf, config.links()))) {
             return address_loss::moves_address;
         }
-        return net::stops_cut_node(pacemaker::guards_in(pacemaker::xml_node(cib)),
-                                   conf.nodes.size())
+        return paths::stops_cut_node(pacemaker::guards_in(pacemaker::xml_node(cib)),
+                                     conf.nodes.size())
                    ? address_loss::until_unit
                    : address_loss::ends_service;
     };

@@ -32,6 +32,7 @@
 #include "plugin/pacemaker/findings/service_check.hpp"
 #include "plugin/pacemaker/findings/stonith_check.hpp"
 #include "plugin/pacemaker/findings/warnings.hpp"
+#include "plugin/pacemaker/policy/outage_cleanup.hpp"
 #include "plugin/quorum/keys/quorum_config.hpp"
 #include "plugin/status/facts/cluster_survey.hpp"
 #include "plugin/status/facts/dlm.hpp"

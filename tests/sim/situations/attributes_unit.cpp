@@ -67,7 +67,7 @@ void attributes_unit::keep_addresses() {
     std::set<std::string> wanted;
     if (auto keepable = outlook_.keepable; keepable && marks_.watchers.empty()) {
         keepable->nodes -= at_.is_before(change_kind::node) ? 1 : 0;
-        wanted = net::interfaces_to_keep(*keepable, guards_, marks_.kept);
+        wanted = paths::interfaces_to_keep(*keepable, guards_, marks_.kept);
     }
     std::erase_if(marks_.kept, [&](const std::string& name) { return !wanted.contains(name); });
     if (reloaded_at_ == never && wanted != written_) {

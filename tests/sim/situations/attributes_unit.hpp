@@ -49,7 +49,7 @@ class attributes_unit {
     paths::network_outlook outlook_;
     time told_at_ = long_ago;
     time keepable_at_ = long_ago;
-    net::cluster_guards guards_;
+    paths::cluster_guards guards_;
     paths::carrier_facts marks_;
     std::set<std::string> written_;
     time reloaded_at_ = never;  // while a reload runs

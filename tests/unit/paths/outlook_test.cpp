@@ -97,7 +97,7 @@ class keepable_host : public testing::Test {
         path.source = address_on(index, 1);
         links |= bit_of(link);
     }
-    net::keepable_interfaces found() const { return keepable_of(own, findings, links, 2); }
+    keepable_interfaces found() const { return keepable_of(own, findings, links, 2); }
 
     sensor::own_states own;
     sensor::network_findings findings;
@@ -124,7 +124,7 @@ TEST_F(keepable_host, has_none_whose_routes_another_could_take) {
     own.networks.at(1).has_carrier = false;
     EXPECT_THAT(found().without_carrier, ElementsAre("if2"));
     own.networks.at(0).routes.append_range(own.networks.at(1).routes);
-    EXPECT_EQ(found(), net::keepable_interfaces{.nodes = 2});
+    EXPECT_EQ(found(), keepable_interfaces{.nodes = 2});
 }
 
 TEST_F(keepable_host, loses_addresses_until_the_unit_says_otherwise) {
@@ -145,8 +145,8 @@ TEST(carrier_watchers, end_services_although_the_addresses_stay) {
 }
 
 TEST(interfaces_to_keep, are_none_where_a_cut_node_would_go_on_unfenced) {
-    const auto kept = [](std::size_t nodes, const net::cluster_guards& guards) {
-        return net::interfaces_to_keep({{"eth0"}, {}, nodes}, guards, {"eth0"}).size();
+    const auto kept = [](std::size_t nodes, const cluster_guards& guards) {
+        return interfaces_to_keep({{"eth0"}, {}, nodes}, guards, {"eth0"}).size();
     };
     EXPECT_EQ(kept(2, {.has_fencing = true}), 1U);
     EXPECT_EQ(kept(2, {.stops_without_quorum = true}), 0U);
@@ -155,9 +155,9 @@ TEST(interfaces_to_keep, are_none_where_a_cut_node_would_go_on_unfenced) {
 }
 
 TEST(interfaces_to_keep, gain_none_without_a_carrier) {
-    const net::keepable_interfaces dark{{}, {"eth0"}, 2};
-    EXPECT_THAT(net::interfaces_to_keep(dark, {.has_fencing = true}, {}), IsEmpty());
-    EXPECT_THAT(net::interfaces_to_keep(dark, {}, {"eth0"}), ElementsAre("eth0"));
+    const keepable_interfaces dark{{}, {"eth0"}, 2};
+    EXPECT_THAT(interfaces_to_keep(dark, {.has_fencing = true}, {}), IsEmpty());
+    EXPECT_THAT(interfaces_to_keep(dark, {}, {"eth0"}), ElementsAre("eth0"));
 }
 
 TEST(path_core, sees_a_restart_of_corosync_that_no_answer_shows) {

@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-namespace diskhb::net {
+namespace diskhb::paths {
 
 // Those on which neither the host nor Corosync's links need the addresses to go.
 struct keepable_interfaces {
@@ -43,4 +43,4 @@ inline std::set<std::string> interfaces_to_keep(const keepable_interfaces& keepa
     return wanted;
 }
 
-}  // namespace diskhb::net
+}  // namespace diskhb::paths
