@@ -309,8 +309,16 @@ network_state sensed_network::state() const {
     if (gateways_.is_empty()) {
         return host;
     }
+    // A gateway still answers a virtual IP when the node's lease has ended, with its routes.
+    const bool is_unrouted =
+        std::ranges::none_of(seen_.routes,
+                             [](const auto& each) { return each.gateway.has_value(); }) &&
+        !std::ranges::all_of(facts_.fixed, [&](const auto& each) {
+            return std::ranges::contains(seen_.addresses, each);
+        });
     if (!is_lost(gateway)) {
-        return gateway;
+        return gateway == network_state::answers && is_unrouted ? network_state::without_gateway
+                                                                : gateway;
     }
     if (host == network_state::answers) {
         // A host that answers only ARP does not disprove a firewall.
