@@ -48,6 +48,8 @@ add_admin_test(upgrade 2400 relay)
 add_admin_test(corosync_crash 1800)
 add_admin_test(advice 3000 networkd)
 add_admin_test(advice 3000 network-manager)
+add_admin_test(hands_off 2400 networkd)
+add_admin_test(hands_off 2400 network-manager)
 add_admin_test(sbd_pair 1800)
 add_admin_test(life 3000 ring)
 add_admin_test(life 3000 tie-breaker)
@@ -60,7 +62,8 @@ set_tests_properties(${daemons} PROPERTIES ${DISKHB_WAITS} RESOURCE_LOCK admin_w
 # Clusters in containers.
 set(clusters admin.from_clone admin.machines admin.first_setup.pcs admin.first_setup.crm
     admin.life.ring admin.life.tie-breaker admin.attributes admin.degraded_results admin.upgrade.close
-    admin.upgrade.relay admin.corosync_crash admin.advice.networkd admin.advice.network-manager admin.sbd_pair)
+    admin.upgrade.relay admin.corosync_crash admin.advice.networkd admin.advice.network-manager admin.sbd_pair
+    admin.hands_off.networkd admin.hands_off.network-manager)
 set_tests_properties(${clusters} PROPERTIES ${DISKHB_PACEMAKER})
 # These depend on time, so they run with the cluster tests, not beside tests that compute.
 set_property(TEST admin.rootless admin.setup_files.Apply ${daemons} ${clusters} APPEND PROPERTY LABELS timed)
