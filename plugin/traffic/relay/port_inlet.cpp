@@ -3,7 +3,6 @@
 
 #include <fmt/core.h>
 #include <linux/bpf.h>
-#include <linux/capability.h>
 #include <netinet/in.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -12,6 +11,7 @@
 #include <system_error>
 
 #include "plugin/config/route_config.hpp"
+#include "plugin/daemon/capabilities.hpp"
 #include "plugin/firewall/evaded_filters.hpp"
 #include "plugin/net/neighbour_packet.hpp"
 #include "plugin/ring/tun_device.hpp"
@@ -38,18 +38,6 @@ owned_fd load_redirection() {
     return owned_fd(static_cast<int>(syscall(SYS_bpf, BPF_PROG_LOAD, &program, sizeof program)));
 }
 
-void give_up_bpf() {
-    __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, 0};
-    std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> sets{};
-    if (syscall(SYS_capget, &header, sets.data()) == 0) {
-        auto& word = sets[CAP_TO_INDEX(CAP_BPF)];
-        for (std::uint32_t* const each : {&word.effective, &word.permitted, &word.inheritable}) {
-            *each &= ~std::uint32_t{CAP_TO_MASK(CAP_BPF)};
-        }
-        (void)syscall(SYS_capset, &header, sets.data());
-    }
-}
-
 }  // namespace
 
 port_inlet::port_inlet(const std::string& ring_interface)
@@ -60,7 +48,7 @@ port_inlet::port_inlet(const std::string& ring_interface)
     } catch (const setup_error& problem) {
         error_ = problem.what();
     }
-    give_up_bpf();
+    daemon::give_up_capability(CAP_BPF);
 }
 
 void port_inlet::set_up() {
