@@ -419,6 +419,13 @@ void path_core::name_partners() {
             outcome_.shut_out.insert(node_id);
         }
     }
+    // A node that is arriving drops the traffic at its end.
+    for (const peer_sight& peer : outcome_.input.peers) {
+        if (outcome_.decision.needs_evidence && peer.view && peer.is_running() &&
+            split_report_of(&*peer.view).gate == notes::ring_gate::arriving) {
+            outcome_.shut_out.insert(peer.node_id);
+        }
+    }
 }
 
 }  // namespace diskhb::paths

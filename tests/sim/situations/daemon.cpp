@@ -142,7 +142,7 @@ void simulated_daemon::step_paths() {
     for (const auto& [node_id, choice] : outcome().decision.peers) {
         closed_ |= outcome().decision.passes_corosync_to(node_id) ? 0 : only(node_id - 1);
         unlinked_ |= choice.keeps_link ? 0 : closed_ & only(node_id - 1);
-        shut_ |= choice.is_shut ? only(node_id - 1) : 0;
+        shut_ |= outcome().shut_out.contains(node_id) ? only(node_id - 1) : 0;
         tokenless_ |= choice.drops_token ? only(node_id - 1) : 0;
         muted_[node_id - 1] = seen_.own->tables ? choice.muted : 0;
     }
