@@ -18,8 +18,9 @@ std::vector<finding> check_bans(const std::set<std::string>& marked) {
         const auto node = printable(word.substr(at + 1));
         found.push_back(finding{
             finding::severity::advice,
-            fmt::format("{0} is banned from {1}, where it failed while the ring carried {1}",
-                        resource, node),
+            fmt::format(
+                "{0} is banned or blocked on {1}, where it failed while the ring carried {1}",
+                resource, node),
             fmt::format("when Pacemaker may move {0}, run crm_resource --cleanup --resource "
                         "{0} --node {1}",
                         resource, node),

@@ -92,7 +92,7 @@ def bounce(lab, report):
     expect(lab, report, 0, "an outage between two monitors")
     set_monitor(home, "1s")
     take_down(lambda: wait_until(lambda: has_address(other), 30, "the failed monitor to move the address"))
-    wait_status(home, f"^degraded.*{RESOURCE} is banned from {home.name}", 90)
+    wait_status(home, f"^degraded.*{RESOURCE} is banned or blocked on {home.name}", 90)
     time.sleep(WAIT_S)
     expect(lab, report, 1, "an outage with a monitor")
     lab.switch_off(other)
