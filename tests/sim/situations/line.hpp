@@ -97,8 +97,8 @@ struct line {
     time first_monitor{2000};
 
     bool has_relay = false;
-    sensor_kind sensor = sensor_kind::sound;
     bool has_blip = false;
+    sensor_kind sensor = sensor_kind::sound;
     std::vector<fault> faults;
     drops_kind drops = drops_kind::all;
     way_kind way = way_kind::both;

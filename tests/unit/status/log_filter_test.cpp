@@ -26,10 +26,10 @@ TEST(log_filter, drops_what_agents_log) {
     auto log = marker;
     for (
         const auto* const text : {
-            R"(anything(feed)[7]: ERROR: feed: su - feed -c "nohup /opt/feed --db )"
-            R"(postgresql://feed:tiger@db/feed &" could not be started)",
-            R"(anything(sync)[8]: ERROR: sync: su - sync -c "nohup /opt/sync --password tiger )"
-            R"(--port=80 &" could not be started)",
+            (R"(anything(feed)[7]: ERROR: feed: su - feed -c "nohup /opt/feed --db )"
+             R"(postgresql://feed:tiger@db/feed &" could not be started)"),
+            (R"(anything(sync)[8]: ERROR: sync: su - sync -c "nohup /opt/sync --password tiger )"
+             R"(--port=80 &" could not be started)"),
             R"(anything(api)[9]: ERROR: api: su - api -c "nohup /opt/api --token=tiger &")",
             "pacemaker-fenced[5]: warning: fence_apc_snmp[6] stderr: [ DEBUG: snmpget -A 'tiger' ]",
             "iSCSITarget(lun)[10]: ERROR: command failed: tgtadm --user=u --password=tiger",
@@ -98,8 +98,9 @@ TEST(log_filter, keeps_what_tells_an_incident) {
              "Setting diskhb-spare[n1]: 1 -> 0",
              "Setting fail-count-db#start_0[n1] in instance_attributes: (unset) -> INFINITY",
              "Transition 4 aborted by operation db_start_0 'modify' on n1: Event failed",
-             "Transition 4 aborted by status-1-diskhb-spare doing modify diskhb-spare=0: Transient "
-             "attribute change",
+             ("Transition 4 aborted by status-1-diskhb-spare doing modify diskhb-spare=0: "
+              "Transient "
+              "attribute change"),
              "Transition 4 action 7 (db_start_0 on n1): expected 'ok' but got 'error'",
              "Cluster node n2 will be fenced: peer is no longer part of the cluster",
              "Actions: Fence (reboot) n2 'peer is no longer part of the cluster'",
