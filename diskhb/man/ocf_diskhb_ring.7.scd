@@ -58,7 +58,8 @@ the old attributes stay.
 # ATTRIBUTES
 
 diskhb-attributes(8) writes these while the resource is started. A change would interrupt Pacemaker, so most changes wait
-until Pacemaker is idle. A node that has just started has no attributes yet, and a drill changes none.
+until Pacemaker is idle, and no node awaits its fencing.
+A node that has just started has no attributes yet, and a drill changes none.
 
 If the values cannot be read for 30 s, as when diskhbd is down and diskhb.toml has an error, that unit deletes all but
 _diskhb-cut-off_ until they can. Its journal has the reason.

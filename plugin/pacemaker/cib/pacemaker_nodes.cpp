@@ -89,6 +89,11 @@ std::set<std::uint32_t> members_in(const xml_node& cib) {
     return found;
 }
 
+bool awaits_fencing(const xml_node& state, const xml_node& cib) {
+    return state.has("nodes/node[@unclean='true']") &&
+           (state.has("summary/current_dc[@with_quorum='true']") || ignores_quorum(cib));
+}
+
 bool is_in_standby(const xml_node& cib, std::uint32_t node_id) {
     return cib.has(
         fmt::format("/cib/configuration/nodes/node[@id='{0}']/*/{1}|"

@@ -22,6 +22,9 @@ std::map<std::uint32_t, std::string> node_names_in(const xml_node& cib);
 // Those of Corosync.
 std::set<std::uint32_t> members_in(const xml_node& cib);
 
+// Whether a new transition would try to fence a node.
+bool awaits_fencing(const xml_node& state, const xml_node& cib);
+
 bool is_in_standby(const xml_node& cib, std::uint32_t node_id);
 
 // Whether any set of properties has no-quorum-policy=ignore, whatever its rule.

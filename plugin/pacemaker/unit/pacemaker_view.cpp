@@ -65,6 +65,17 @@ bool pacemaker_view::renew() {
     return is_known_;
 }
 
+// A DC that has given up a fencing is idle too, but tries it again after each change of the CIB.
+bool pacemaker_view::is_idle() {
+    if (members_in(latest_.cib).size() < node_names_in(latest_.cib).size()) {
+        const xml_node* const shown = state();
+        if (shown == nullptr || !shown->has("summary") || awaits_fencing(*shown, latest_.cib)) {
+            return false;
+        }
+    }
+    return idle_.ask(latest_.cib, own_id_);
+}
+
 const xml_node* pacemaker_view::state() {
     if (!state_ && !state_run_) {
         state_at_ = this_moment();

@@ -34,8 +34,8 @@ class pacemaker_view {
     // scheduler knows, and its library is not for others. So this runs crm_mon after a change, and
     // returns null until a later turn.
     const xml_node* state();
-    // See idle_question::ask().
-    bool is_idle() { return idle_.ask(latest_.cib, own_id_); }
+    // Whether a new transition would do nothing. See idle_question::ask().
+    bool is_idle();
     bool is_asking() const noexcept { return id_run_ || state_run_ || idle_.is_open(); }
     std::uint32_t own_id() const noexcept { return own_id_; }
     const cib_connection& connection() const noexcept { return connection_; }

@@ -35,6 +35,21 @@ TEST(pacemaker_nodes, have_the_fencing_properties_by_the_names_of_their_version)
     EXPECT_EQ(fencing_property(cib, "enabled", true).second, "yes");
 }
 
+TEST(pacemaker_nodes, await_a_fencing_only_where_it_can_be_tried) {
+    const auto awaits = [](const std::string& has_quorum, const std::string& is_unclean,
+                           const std::string& policy) {
+        return awaits_fencing(
+            xml_node("<r><summary><current_dc with_quorum='" + has_quorum +
+                     "'/></summary><nodes><node unclean='" + is_unclean + "'/></nodes></r>"),
+            xml_node("<cib><configuration><crm_config><nvpair name='no-quorum-policy' value='" +
+                     policy + "'/></crm_config></configuration></cib>"));
+    };
+    EXPECT_TRUE(awaits("true", "true", "stop"));
+    EXPECT_FALSE(awaits("true", "false", "stop"));
+    EXPECT_FALSE(awaits("false", "true", "stop"));
+    EXPECT_TRUE(awaits("false", "true", "ignore"));
+}
+
 TEST(pacemaker_nodes, are_in_standby_by_either_kind_of_attribute) {
     const xml_node cib(R"(<cib><configuration><nodes><node id="1"><set>
       <nvpair name="standby" value="On"/></set></node><node id="3"><set>
