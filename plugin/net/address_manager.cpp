@@ -143,7 +143,12 @@ std::optional<address_remover> address_remover_of(const link_info& link, const s
     }
     const std::filesystem::path file = state_in("/run/systemd/netif/links/", "")["NETWORK_FILE"];
     if (!file.empty() && !ignores_carrier_loss(file, root)) {
-        return address_remover{manager_kind::networkd};
+        const auto promotes = [&](const std::string& name) {
+            return is_yes(
+                first_line(root + "/proc/sys/net/ipv4/conf/" + name + "/promote_secondaries"));
+        };
+        return address_remover{.kind = manager_kind::networkd,
+                               .spares_virtual_ips = promotes(link.name) || promotes("all")};
     }
     return std::nullopt;
 }

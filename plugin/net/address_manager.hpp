@@ -14,12 +14,14 @@ namespace diskhb::net {
 // force.
 inline constexpr const char* network_manager_drop_in = "/run/NetworkManager/conf.d/99-diskhb.conf";
 
-// NetworkManager removes all addresses, and systemd-networkd only those of its own files.
 enum class manager_kind { network_manager, networkd };
 
 struct address_remover {
     manager_kind kind = manager_kind::network_manager;
     bool is_told_so = false;  // the owner has given NetworkManager ignore-carrier=no there
+    // systemd-networkd removes only those of its own files. But unless the kernel promotes
+    // secondary addresses, they go with the primary one.
+    bool spares_virtual_ips = false;
 };
 
 // Unset if the addresses stay. Only tests give a `root`.

@@ -171,9 +171,9 @@ std::optional<host_network> read_host_network(netlink& kernel,
         if (host.has_lease(each.index)) {
             host.losing_addresses.insert(each.index);
         } else if (const auto remover = address_remover_of(each)) {
-            const bool removes_all = remover->kind == manager_kind::network_manager;
-            (removes_all ? host.losing_addresses : host.losing_own_addresses).insert(each.index);
-            if (removes_all && !remover->is_told_so) {
+            (remover->spares_virtual_ips ? host.losing_own_addresses : host.losing_addresses)
+                .insert(each.index);
+            if (remover->kind == manager_kind::network_manager && !remover->is_told_so) {
                 host.keepable.insert(each.index);
             }
         }

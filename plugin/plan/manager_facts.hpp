@@ -11,6 +11,7 @@ namespace diskhb::plan {
 enum class address_loss {
     lease,
     host_prefix,  // systemd-networkd leaves such a virtual IP without a route
+    unpromoted,   // the kernel removes a virtual IP when systemd-networkd removes the first address
     // By NetworkManager.
     until_unit,  // diskhb-attributes will keep them
     told_so,

@@ -13,10 +13,12 @@ prepare() { # NAME
             install -m 600 /dev/stdin "$1/etc/NetworkManager/system-connections/eth0.nmconnection"
     fi
 }
-# udevd may have started after the NIC came. The machine may change the settings of its own network.
+# udevd may have started after the NIC came. The machine may change the settings of its own network, but
+# only from here on, which is too late for systemd-networkd to set promote_secondaries.
 give_address() { # NAME
     eventually on "$1" sh -ec "udevadm trigger -c add /sys/class/net/lo /sys/class/net/eth0; ip route | grep default" &&
-        on "$1" sh -ec 'mount -t proc proc /mnt; mount --bind /mnt/sys/net /proc/sys/net; umount /mnt'
+        on "$1" sh -ec 'mount -t proc proc /mnt; mount --bind /mnt/sys/net /proc/sys/net; umount /mnt' &&
+        { [ $manager != networkd ] || on "$1" sysctl net.ipv4.conf.eth0.promote_secondaries=1; }
 }
 has_vip() { on $here ip -brief address show eth0 | grep -F " $vip/"; }
 has_no_failure() { ! on $here crm_mon -1f | grep -E '(vip|service): .*fail-count'; }

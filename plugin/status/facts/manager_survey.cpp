@@ -6,6 +6,7 @@
 #include "plugin/config/route_config.hpp"
 #include "plugin/host/name_mark.hpp"
 #include "plugin/net/address_keeping.hpp"
+#include "plugin/net/address_manager.hpp"
 #include "plugin/pacemaker/cib/pacemaker_guards.hpp"
 #include "plugin/paths/outlook.hpp"
 
@@ -18,6 +19,8 @@ const char* remedy_of(address_loss loss) {
     switch (loss) {
         case address_loss::host_prefix:
             return "a virtual IP outlasts that if its cidr_netmask is that of the subnet";
+        case address_loss::unpromoted:
+            return "a virtual IP outlasts that if the interface has promote_secondaries=1";
         case address_loss::until_unit:
             return "NetworkManager keeps them while diskhb-attributes runs, the cluster has the "
                    "resource diskhb-ring, and no agent watches the carrier";
@@ -62,6 +65,10 @@ plan::manager_facts survey_managers(const cli::host_config& config,
         }
         if (each.loses_own_addresses) {
             return address_loss::host_prefix;
+        }
+        if (const auto remover = net::address_remover_of(each.link);
+            remover && remover->kind == net::manager_kind::networkd) {
+            return address_loss::unpromoted;
         }
         if (net::has_stand_in(each, networks)) {
             return address_loss::frees_routes;

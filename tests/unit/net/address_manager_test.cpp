@@ -53,6 +53,17 @@ TEST_F(address_manager, counts_no_drop_in_that_may_be_unloaded) {
     EXPECT_TRUE(keeps_with("/run/NetworkManager/conf.d/50.conf", keeps));
 }
 
+TEST_F(address_manager, counts_on_virtual_ips_only_where_the_kernel_promotes_them) {
+    const auto spares_with = [&](const std::string& name, const char* value) {
+        return !keeps_with("/proc/sys/net/ipv4/conf/" + name + "/promote_secondaries", value) &&
+               address_remover_of(link, root).value_or(address_remover()).spares_virtual_ips;
+    };
+    EXPECT_FALSE(keeps_with("/run/systemd/netif/links/2", "NETWORK_FILE=/10.network\n"));
+    EXPECT_TRUE(spares_with("eth0", "1\n"));
+    EXPECT_FALSE(spares_with("eth0", "0\n"));
+    EXPECT_TRUE(spares_with("all", "1\n"));
+}
+
 TEST_F(address_manager, follows_the_files_of_networkd) {
     const std::string file = "/run/systemd/network/10.network";
     EXPECT_FALSE(keeps_with("/run/systemd/netif/links/2", "NETWORK_FILE=" + file + "\n"));
