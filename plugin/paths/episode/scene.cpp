@@ -139,6 +139,10 @@ void scene::add_nics(std::uint32_t node_id, const notes::network_report& report)
                             {each.key, each.clients, each.state, each.answered_percent}});
             // No interface has Corosync's address there, so nothing is known about a carrier.
             nics.back().lacks_address = each.key.is_of_cluster() && each.key.name == 0;
+            // A node that has lost its own address tells a virtual IP instead.
+            nics.back().lacks_address |=
+                each.key.is_of_cluster() && each.state == notes::network_state::without_gateway &&
+                each.own_address && !input.findings.contains(*each.own_address);
         }
     }
 }
