@@ -26,6 +26,7 @@ esac
 """
 # Takes the place of a tool, but only for the unit.
 HANGS = '#!/bin/sh\ntouch "/run/hangs.${0##*/}"\nexec sleep 600\n'
+MISSING_NODE = '<node id="9" uname="n9"/>'
 
 
 class Journal:
@@ -134,8 +135,10 @@ class Story:
         systemd.restart_attributes(self.first, "PATH=/run/tools:$PATH")
         self.lab.cut("all")
         wait_until(lambda: os.path.exists(self.first.holder.path("/run/hangs.crmadmin")), PATIENCE_S, "the question whether Pacemaker is idle", 0.3)
-        self.lab.heal("all")
+        # While a node is missing, the unit asks crm_mon whether it awaits a fencing.
+        self.first.run(["cibadmin", "--create", "--scope", "nodes", "--xml-text", MISSING_NODE])
         wait_until(lambda: all(os.path.exists(self.first.holder.path(f"/run/hangs.{tool}")) for tool in tools), PATIENCE_S, "both tools to hang", 0.3)
+        self.lab.heal("all")
         supervisor = self.first.log_text("/run/diskhb-attributes.pid").strip()
         unit = self.first.run(["pgrep", "--session", supervisor, "--full", f"^{systemd.ATTRIBUTES}"]).stdout.split()[0]
         # The loop sleeps for 0.4 s at most, and a wait for a tool would be one sleep.
@@ -145,6 +148,7 @@ class Story:
                 switches.append(int(re.search(r"^voluntary_ctxt_switches:\s+(\d+)", status.read(), re.MULTILINE)[1]))
             time.sleep(1.5)
         self.report.check(len(set(switches)) == len(switches), f"the unit has waited for a tool: {switches}")
+        self.first.run(["crm_node", "--force", "--remove", "n9"])
         systemd.restart_attributes(self.first)
 
     def values_are_unknown(self):
