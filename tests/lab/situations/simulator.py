@@ -23,7 +23,8 @@ class SimulatorError(Exception):
 
 
 def program():
-    return os.path.join(build_dir(), PROGRAM)
+    replaced, _, mutant = os.environ.get("DISKHB_MUTATED", "").partition("=")
+    return mutant if replaced == PROGRAM else os.path.join(build_dir(), PROGRAM)
 
 
 def is_modelled(situation):
