@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "plugin/corosync/conf/link_roles.hpp"
+
 namespace diskhb::traffic {
 
 namespace {
@@ -54,7 +56,10 @@ void own_sources::take(const net::host_ports& host, const std::set<net::ip_addre
         if (auto homes = homes_of(address, host); !homes.empty()) {
             one = {present, true, std::move(homes)};
         } else if (!one.was_seen) {
-            const bool is_awaited = of_links.contains(address) && awaits_first_carrier(host);
+            // An old corosync.conf can have the link of a former ring, whose address is our own.
+            const bool is_awaited = of_links.contains(address) &&
+                                    (awaits_first_carrier(host) ||
+                                     corosync::is_usual_ring_address(net::to_string(address)));
             one.state = is_awaited ? unplugged : missing;
         } else if (one.state != missing) {
             one.has_carrier = has_carrier_on_any(one.homes, host);
