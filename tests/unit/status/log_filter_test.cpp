@@ -114,8 +114,8 @@ TEST(log_filter, keeps_what_tells_an_incident) {
              "Peer n2 was terminated (reboot) by n1 on behalf of pacemaker-controld.4@n1: OK",
              "Initiating start operation db:0_start_0 locally on n1",
              "Result of probe operation for db on n1: not running",
-             "Unexpected result (error) was recorded for start of db:0 on n1 at Jan 10 06:38:15 "
-             "2027",
+             ("Unexpected result (error) was recorded for start of db:0 on n1 at Jan 10 06:38:15 "
+              "2027"),
              "pacemaker-attrd[7] exited with status 102 (Not connected)",
          }) {
         log += notice(message);
