@@ -28,20 +28,11 @@ std::string ocf_agent_of(const xml_node& resource) {
     return found.empty() ? "" : found.front()["provider"] + "/" + found.front()["type"];
 }
 
-xml_node referred_to_by(const xml_node& one) {
-    const auto id = one["id-ref"];
-    const auto found = id.empty() ? std::vector<xml_node>()
-                                  : one.all(fmt::format("/cib/configuration//*[@id='{}']", id));
-    return found.empty() ? one : found.front();
-}
-
 // A group or a clone passes its parameters on.
 bool may_watch(const xml_node& resource, bool by_default) {
-    for (const xml_node& named : resource.all(
+    for (const xml_node& set : resource.resolved(
              fmt::format("({}|ancestor::*)/instance_attributes", with_template(resource)))) {
-        const xml_node set = referred_to_by(named);
-        for (const xml_node& each : set.all("nvpair")) {
-            const xml_node pair = referred_to_by(each);
+        for (const xml_node& pair : set.resolved("nvpair")) {
             if (pair["name"] != carrier_parameter) {
                 continue;
             }

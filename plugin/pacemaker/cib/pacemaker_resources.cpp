@@ -54,33 +54,22 @@ last_action::kind kind_of(const xml_node& operation) {
     return name != "migrate_to" && (is_done || (is_pending && name != "monitor")) ? runs : other;
 }
 
-std::vector<xml_node> with_references(const std::vector<xml_node>& named) {
-    std::vector<xml_node> found;
-    for (const xml_node& each : named) {
-        const auto id = each["id-ref"];
-        found.append_range(id.empty()
-                               ? std::vector{each}
-                               : each.all(fmt::format("/cib/configuration//*[@id='{}']", id)));
-    }
-    return found;
-}
-
 // All that may apply, whatever the interval, the role and the rules. "restart" is what Pacemaker
 // does anyway, except for a stop.
 std::set<std::string> own_on_fails(const xml_node& cib, const failure& one) {
     const auto primitive = fmt::format("/cib/configuration/resources//primitive[@id='{}']",
                                        without_instance(one.resource));
     std::set<std::string> found;
-    auto sets = cib.all("/cib/configuration/op_defaults/meta_attributes");
-    for (const xml_node& list : with_references(cib.all(fmt::format(
+    auto sets = cib.resolved("/cib/configuration/op_defaults/meta_attributes");
+    for (const xml_node& list : cib.resolved(fmt::format(
              "({0}|/cib/configuration/resources/template[@id={0}/@template])/operations",
-             primitive)))) {
+             primitive))) {
         const auto operation = fmt::format("op[@name='{}']", one.operation);
         found.insert_range(list.values(operation + "/@on-fail"));
-        sets.append_range(list.all(operation + "/*"));
+        sets.append_range(list.resolved(operation + "/*"));
     }
-    for (const xml_node& set : with_references(sets)) {
-        for (const xml_node& pair : with_references(set.all("nvpair"))) {
+    for (const xml_node& set : sets) {
+        for (const xml_node& pair : set.resolved("nvpair")) {
             found.insert_range(pair.values("self::*[@name='on-fail']/@value"));
         }
     }

@@ -42,6 +42,16 @@ std::vector<xml_node> xml_node::all(const std::string& xpath) const {
     return found;
 }
 
+std::vector<xml_node> xml_node::resolved(const std::string& xpath) const {
+    std::vector<xml_node> found;
+    for (const xml_node& each : all(xpath)) {
+        const auto id = each["id-ref"];
+        found.append_range(id.empty() ? std::vector{each}
+                                      : all("/cib/configuration//*[@id='" + id + "']"));
+    }
+    return found;
+}
+
 std::vector<std::string> xml_node::values(const std::string& xpath) const {
     std::vector<std::string> found;
     for (const xml_node& each : all(xpath)) {

@@ -14,6 +14,8 @@ class xml_node {
     explicit xml_node(const std::string& text);
 
     std::vector<xml_node> all(const std::string& xpath) const;
+    // The same, but an element with an id-ref gives way to the one in the CIB that it names.
+    std::vector<xml_node> resolved(const std::string& xpath) const;
     bool has(const std::string& xpath) const { return !all(xpath).empty(); }
     // The values of the attributes that the query finds.
     std::vector<std::string> values(const std::string& xpath) const;
